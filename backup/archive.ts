@@ -53,6 +53,8 @@ export interface TimelineWriter {
   readonly id: string;
   /** The id of the timeline that had its data when it began. */
   readonly parent: string | undefined;
+  /** The ids of other timelines of its cluster, whose archives it may use too. */
+  readonly related?: readonly string[] | undefined;
 }
 
 const TIMELINE_FIELDS = {
@@ -93,6 +95,10 @@ export class Archive {
   constructor(store: ObjectStore, options: ArchiveOptions) {
     this.store = store;
     this.#options = { codec: THREADED_CODEC, ...options };
+  }
+
+  get keys(): readonly ArchiveKey[] {
+    return this.#options.keys;
   }
 
   get isEncrypted(): boolean {

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { ArchiveError } from '../backup/archive-error.ts';
 import { type ArchiveKey, parseKeyFile } from '../backup/format/keys.ts';
 import type { Retention } from '../backup/prune.ts';
@@ -17,6 +18,8 @@ export interface CertDirectory {
 
 /** An archive as the command line names it. Its key file and credentials were read, but it was not contacted. */
 export interface ArchiveSettings {
+  /** The URL in the form that the cluster's settings record. */
+  readonly url: string;
   readonly target: { readonly type: 'file'; readonly path: string } | { readonly type: 's3'; readonly s3: S3Settings };
   readonly keys: readonly ArchiveKey[];
   /** Archived along with the store if there are keys. */
@@ -35,7 +38,9 @@ export function archiveSettings(
       throw new UsageError('--backup-key-file needs --backup-url', 'backup-key-file');
     return undefined;
   }
-  return { target: targetOf(settings.get('backup-url').trim(), environment), keys: keysOf(settings) };
+  const text = settings.get('backup-url').trim();
+  const target = targetOf(text, environment);
+  return { url: target.type === 'file' ? pathToFileURL(target.path).href : text, target, keys: keysOf(settings) };
 }
 
 /** Reads the settings of the archive that a member writes. Returns undefined without them. Errors: UsageError. */

@@ -39,7 +39,7 @@ export const timelineName = (timeline: number): string => `${TIMELINES}${digits(
 /** Returns the prefix of all objects of a timeline but its record. */
 export const rootOf = (timeline: number): string => `${digits(timeline, 8)}/`;
 
-export function folderOf(timeline: number, kind: 'base' | 'log' | 'gap' | 'files' | 'succession'): string {
+export function folderOf(timeline: number, kind: 'base' | 'log' | 'gap' | 'files' | 'succession' | 'left'): string {
   return `${rootOf(timeline)}${kind}/`;
 }
 
@@ -64,6 +64,12 @@ export function filesName(timeline: number, timeMs: number): string {
   return `${folderOf(timeline, 'files')}${digits(timeMs, 13)}`;
 }
 
+/** Returns the name that follows the `listed` objects of a folder whose names are serial numbers. */
+export function nextNumbered(folder: string, listed: readonly StoredObject[]): string {
+  const last = listed.map(({ name }) => name.slice(folder.length)).findLast((name) => /^\d{8}$/.test(name));
+  return folder + digits(Number(last ?? 0) + 1, 8);
+}
+
 /** Each of these parsers returns an empty list for a name of another form. */
 
 export function parseTimeline({ name }: StoredObject): number[] {
@@ -72,7 +78,7 @@ export function parseTimeline({ name }: StoredObject): number[] {
 
 /** Returns the number of the timeline that has the object. */
 export function parseRoot({ name }: StoredObject): number[] {
-  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files|succession)\//) ?? [];
+  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files|succession|left)\//) ?? [];
 }
 
 export function parseBase(object: StoredObject): Base[] {

@@ -17,6 +17,13 @@ export interface NewestValues {
   readonly damage: readonly ArchiveError[];
 }
 
+interface Query {
+  readonly prefixes: readonly string[];
+  readonly after: number;
+  /** Called for each write of any key, in no order. The value is valid only during the call. */
+  readonly onWrite?: (found: KeyValue, at: { readonly revision: number; readonly isDeletion: boolean }) => void;
+}
+
 /**
  * Reads the keys with some prefixes from a timeline's newest base and the log after it. It skips the objects up to the
  * revision `after`, which the caller knows, and entries that are stored as commands. Errors: ArchiveError.
@@ -24,15 +31,16 @@ export interface NewestValues {
 export async function readNewestValues(
   archive: Archive,
   { timeline, bases, segments }: Listing,
-  { prefixes, after }: { readonly prefixes: readonly string[]; readonly after: number },
+  { prefixes, after, onWrite }: Query,
 ): Promise<NewestValues> {
   const newest = new Map<string, { readonly revision: number; readonly value: KeyValue | undefined }>();
   const damage: ArchiveError[] = [];
   const add = (row: BackendOp): void => {
     if (row.op !== 'put' || row.space !== 'revision' || row.value.length === 0) return;
     const found = decodeKeyValue(row.value);
-    if (!prefixes.some((prefix) => found.key.startsWith(prefix))) return;
     const { main: revision = 0, tombstone = false } = decodeRevisionKey(row.key) ?? {};
+    onWrite?.(found, { revision, isDeletion: tombstone });
+    if (!prefixes.some((prefix) => found.key.startsWith(prefix))) return;
     // The copy releases the chunk.
     const value = tombstone ? undefined : { ...found, value: Uint8Array.from(found.value) };
     if (revision >= (newest.get(found.key)?.revision ?? 0)) newest.set(found.key, { revision, value });

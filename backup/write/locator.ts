@@ -97,7 +97,8 @@ export class Locator {
       own ??
       timelines.find(({ id }) => id === writer?.parent) ??
       timelines.findLast((timeline) => timeline.cluster === cluster) ??
-      timelines.find(({ id }) => id === origin);
+      timelines.find(({ id }) => id === origin) ??
+      timelines.findLast(({ id }) => writer?.related?.includes(id));
     const readable = timelines.filter(({ id }) => id !== '');
     const newest = readable.at(-1);
     // Accepting a stranger would make its data the latest backup, for example after a start on empty disks.

@@ -13,6 +13,12 @@ import { progressOf } from '../../server/archive/progress.ts';
 import { pointData, type Report } from '../../server/archive/reports.ts';
 import { Components } from '../../server/components.ts';
 import { nodeHost } from '../../server/host/node.ts';
+import {
+  type Departure,
+  departureData,
+  describeDeparture,
+  findLastDeparture,
+} from '../../server/master/backup/departure.ts';
 import { describePlan } from '../../server/master/recovery/describe.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
 import { createLogger } from '../../server/process/log.ts';
@@ -35,13 +41,14 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
       print({ data: { ok: false, problems: [copy.message] }, lines: verdictLines([copy.message]) });
       return EXIT.failure;
     }
-    const report = reportOf(copy.drill);
+    const left = await withArchive(settings.archive, findLastDeparture);
+    const report = left === undefined ? reportOf(copy.drill) : reportLeft(copy.drill, left, settings);
     if (settings.keeps) {
       const served = await serve(copy, join(scratch.path, 'kubeconfig'), components);
       print({ data: { ...report.data, ...served.data }, lines: [...report.lines, '', ...served.lines] });
       await scratch.awaitSignal();
     } else print(report);
-    return copy.drill.problems.length === 0 ? EXIT.ok : EXIT.failure;
+    return report.isFailure === true ? EXIT.failure : EXIT.ok;
   } finally {
     await components.stop();
     scratch.remove();
@@ -74,12 +81,17 @@ async function attempt(
   } catch (error) {
     if (error instanceof DiskError && error.code === 'NO_SPACE')
       throw new ExitError(EXIT.failure, `${error.message}; choose another --temp-dir`);
-    const namesPoint = settings.target.type !== 'latest' || settings.timeline !== undefined;
-    if (!(error instanceof ArchiveError) || error.code === 'KEY' || (error.code === 'OUT_OF_RANGE' && namesPoint))
+    if (
+      !(error instanceof ArchiveError) ||
+      error.code === 'KEY' ||
+      (error.code === 'OUT_OF_RANGE' && namesPoint(settings))
+    )
       throw error;
     return error;
   }
 }
+
+const namesPoint = ({ target, timeline }: DrillSettings): boolean => target.type !== 'latest' || timeline !== undefined;
 
 async function serve(copy: DrillCopy, kubeconfig: string, components: Components): Promise<Report> {
   const { serveCopy } = await import('../../server/archive/drill-server.ts');
@@ -97,7 +109,17 @@ const CERTIFICATES = {
   none: 'The archive has no certificates or keys: keelson backup restore gives the store alone, and keelson server --restore cannot use it.',
 } satisfies Record<Drill['certificates'], string>;
 
-function reportOf({ point, ...drill }: Drill): Report {
+/** A drill of the latest point asks whether the cluster has a backup, which an archive that it has left is not. */
+function reportLeft(drill: Drill, left: Departure, settings: DrillSettings): Report {
+  const fact = describeDeparture(left);
+  const verdict = [`Problem: ${fact}`, "This point can be restored, but it is NOT the cluster's latest state."];
+  const report = namesPoint(settings)
+    ? reportOf({ ...drill, warnings: [...drill.warnings, ...(drill.plan === undefined ? [fact] : [])] })
+    : reportOf({ ...drill, problems: [...drill.problems, fact] }, drill.problems.length === 0 ? verdict : undefined);
+  return { ...report, data: { ...report.data, left: departureData(left) } };
+}
+
+function reportOf({ point, ...drill }: Drill, verdict = verdictLines(drill.problems)): Report {
   const { timeline, keys, objects, certificates, problems, warnings, tookMs } = drill;
   return {
     data: { ok: problems.length === 0, ...pointData(point), ...drill },
@@ -107,8 +129,9 @@ function reportOf({ point, ...drill }: Drill): Report {
       CERTIFICATES[certificates],
       ...(drill.plan === undefined ? [] : describePlan(drill.plan)),
       ...warnings.map((warning) => `Warning: ${warning}`),
-      ...verdictLines(problems),
+      ...verdict,
     ],
+    isFailure: problems.length > 0,
   };
 }
 

@@ -12,6 +12,7 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { every, sleep } from '../../io/timers.ts';
 import { openArchive, withArchive } from '../../server/archive/open.ts';
+import { describeDeparture, findLastDeparture } from '../../server/master/backup/departure.ts';
 import { createLogger, type Logger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { type Ending, runUntilStopped } from '../../server/process/shutdown.ts';
@@ -30,8 +31,9 @@ interface Following {
 export async function follow(settings: FollowSettings): Promise<number> {
   const { connection, dataDir } = settings;
   checkDirectory('data-dir', dataDir);
-  await withArchive(settings.archive, (archive) => archive.timelines()); // a wrong key or bucket fails at once
+  const left = await withArchive(settings.archive, findLastDeparture); // a wrong key or bucket fails at once
   const logger = createLogger({ level: 'info', format: 'json', outputs: ['stderr'] }, {});
+  if (left !== undefined) logger.warn({}, describeDeparture(left));
   const members = connection.endpoints.map((url) => connectKvClient({ ...connection, endpoints: [url] }));
   const parts: FollowParts = { source: new MirrorSource(members, { clock: nodeClock, logger }), archiver: undefined };
   const stopServing = await serveStatus(settings.metricsUrls, parts);

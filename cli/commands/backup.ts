@@ -18,6 +18,7 @@ import type { Report } from '../../server/archive/reports.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { drillCommand } from './backup-drill.ts';
+import { forgetCommand } from './backup-forget.ts';
 import { nowCommand } from './backup-now.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
@@ -123,10 +124,14 @@ export function backupCommand(exit: (code: number) => void): Command {
   const command = new Command('backup')
     .summary('list, restore, verify and prune a continuous backup')
     .description(
-      'Works on the archive that members write with --backup-url. Only `now` and `follow` need a running cluster.',
+      'Works on the archive that members write with --backup-url. Only `now`, `forget` and `follow` need a running cluster.',
     );
   for (const subcommand of SUBCOMMANDS) command.addCommand(commandOf(subcommand, exit));
-  return command.addCommand(drillCommand(exit)).addCommand(nowCommand()).addCommand(followCommand(exit));
+  return command
+    .addCommand(drillCommand(exit))
+    .addCommand(nowCommand())
+    .addCommand(forgetCommand())
+    .addCommand(followCommand(exit));
 }
 
 function followCommand(exit: (code: number) => void): Command {

@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { Archiver, type ArchiverOptions } from '../../backup/write/archiver.ts';
 import type { TakenBase } from '../../backup/write/base-requests.ts';
+import { clusterOf } from '../../backup/write/member-state.ts';
 import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { sleep } from '../../io/timers.ts';
@@ -41,6 +43,19 @@ export class MemberBackup {
 
   get isLeader(): boolean {
     return this.#member.isLeader;
+  }
+
+  get settings(): ArchiveSettings | undefined {
+    return this.#settings;
+  }
+
+  /** Returns the last of an archive's timelines that a master's cluster wrote, or else the one that it continues. */
+  async findOwn(timelines: readonly Timeline[]): Promise<Timeline | undefined> {
+    const [cluster, writer] = [await clusterOf(this.#member), followGeneration(this.#member).writer?.()];
+    return (
+      timelines.findLast((each) => each.cluster === cluster && each.generation === writer?.id) ??
+      timelines.findLast((each) => each.cluster === cluster || each.id === writer?.parent)
+    );
   }
 
   status(): ArchiverStatus | undefined {

@@ -9,6 +9,7 @@ import { planRepairs } from '../../backup/repair/plan.ts';
 import { isSplit } from '../../backup/split.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
+import { departureData, describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
 import { progressOf, TERMINAL, whileWaiting } from './progress.ts';
 
 /** The result of a command, for `-o json` and as text. */
@@ -25,9 +26,16 @@ export function pointData({ revision, timeMs }: Point): { readonly revision: num
 export async function listReport(archive: Archive): Promise<Report> {
   const listings = await whileWaiting('Listing the archive', listArchive(archive));
   const problems = listings.flatMap((listing) => listedProblems(listing, listings));
-  const notes = listedNotes(listings);
+  const left = await findLastDeparture(archive);
+  const notes = [...listedNotes(listings), ...(left === undefined ? [] : [describeDeparture(left)])];
   return {
-    data: { encrypted: archive.isEncrypted, timelines: listings.map(timelineData), problems, notes },
+    data: {
+      encrypted: archive.isEncrypted,
+      timelines: listings.map(timelineData),
+      problems,
+      notes,
+      left: left && departureData(left),
+    },
     lines: [...listings.flatMap(timelineLines), ...findingLines(problems, notes)],
   };
 }
@@ -82,12 +90,19 @@ export async function verifyReport(archive: Archive, timeline: number | undefine
   const isSound = verified.problems.length === 0;
   const mixed = await findMixed(archive, isSound ? chosen.filter(isDisordered) : chosen);
   const problems = isSound ? [] : [...verified.problems, ...mixed];
-  const notes = [...(isSound ? mixed : []), ...listedNotes(chosen)];
+  const left = await findLastDeparture(archive);
+  const notes = [
+    ...(isSound ? mixed : []),
+    ...listedNotes(chosen),
+    ...(left === undefined ? [] : [describeDeparture(left)]),
+  ];
+  const sound = left === undefined ? 'The archive is sound.' : 'The archive is sound, but the cluster has left it.';
   return {
     data: {
       ...verified,
       problems,
       notes,
+      left: left && departureData(left),
       latest: latest === undefined ? null : { timeline: latest.timeline, ...pointData(latest) },
     },
     lines: [
@@ -96,7 +111,7 @@ export async function verifyReport(archive: Archive, timeline: number | undefine
       latest === undefined
         ? 'Nothing can be restored.'
         : `The latest point that can be restored is ${pointText(latest)} in timeline ${latest.timeline}.`,
-      problems.length === 0 ? 'The archive is sound.' : `The archive has ${counted(problems.length, 'problem')}.`,
+      problems.length === 0 ? sound : `The archive has ${counted(problems.length, 'problem')}.`,
     ],
     isFailure: problems.length > 0,
   };

@@ -250,7 +250,12 @@ test('an idle master uploads within the time for which a restore watches', async
   const member = (await runningCluster(1)).member('m1');
   const path = `${member.config.dataDir}-archive`;
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet, fatal: quiet };
-  const settings = { target: { type: 'file', path }, keys: [], certificates: { layout: 'master', path } } as const;
+  const settings = {
+    url: '',
+    target: { type: 'file', path },
+    keys: [],
+    certificates: { layout: 'master', path },
+  } as const;
   const backup = new MemberBackup(member, settings, { logger, host: nodeHost });
   t.after(() => backup.close());
   await until(() => backup.status()?.revision === member.machine.revision);

@@ -29,3 +29,19 @@ export const PROOF_LIMITS = {
   /** The length of a reason in the store. */
   reasonChars: 1000,
 } as const;
+
+/** The limits for archives that a cluster has left. */
+export const DEPARTURE_LIMITS = {
+  /** The part of a log that is searched for an unfinished change of the URL. */
+  endOfLogMs: 600_000,
+  endOfLogBytes: 32 * MIB,
+  /** The former archives that a master remembers, and that a plan follows. A master forgets the oldest. */
+  formerArchives: 8,
+  /** How long a master tries to write its note, and the limit of one attempt. */
+  noteEndMs: 30 * 24 * 3_600_000,
+  noteMs: 30_000,
+  /** The pause between two attempts is this share of the time since the move, within the two bounds. */
+  retryShare: 1 / 10,
+  leastRetryMs: 5000,
+  mostRetryMs: 600_000,
+} as const;

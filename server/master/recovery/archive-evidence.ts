@@ -9,6 +9,7 @@ import { ARCHIVE_LIMITS } from '../../../backup/limits.ts';
 import { readNewestValues } from '../../../backup/read/newest-values.ts';
 import { isSplit } from '../../../backup/split.ts';
 import { utf8Text } from '../../../base/bytes.ts';
+import { findDeparture } from '../backup/departure.ts';
 import { readArchived } from '../generation/archived.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
 import type { Records } from '../state/store.ts';
@@ -52,13 +53,22 @@ export async function readArchiveEvidence(
   const sealKeys = needsKey ? await findSealKey(archive, listed, { revision: query.revision, opens }) : [];
   if (!isOwn && sealKeys.length === 0) return undefined;
   const parts: Partial<Evidence>[] = [newest, { sealKeys }];
-  for (const each of listed) parts.push(await readHistory(archive, each, query.revision));
+  for (const each of listed) {
+    const history = await readHistory(archive, each, query.revision);
+    // A generation that began after the end of a timeline has followed its departure already.
+    const isPast = each !== listed.at(-1) && (history.histories?.[0]?.head.revision ?? 0) < query.revision;
+    const departure = isPast
+      ? undefined
+      : await findDeparture(archive, each.timeline, [query.sealKey, ...sealKeysOf(newest)]);
+    parts.push(history, { departures: departure === undefined ? [] : [departure] });
+  }
   for (const sealKey of new Set([query.sealKey, ...sealKeysOf(newest)]))
     parts.push({ generations: [...(await readArchived({ store: archive.store, sealKey })).values()].flat() });
   for (const timeline of timelines.filter(({ id }) => id === '')) {
     // The key of a timeline that ended before the point may have been discarded on purpose.
     const lacksKey = ((await archive.head(timeline))?.revision ?? 0) > query.revision;
-    parts.push({ lacksKey, warnings: [skipped(timeline, timeline.fault ?? '')] });
+    const unknown = lacksKey ? [`timeline ${timeline.number} cannot be read`] : [];
+    parts.push({ lacksKey, unknown, warnings: [skipped(timeline, timeline.fault ?? '')] });
   }
   return combine(parts);
 }

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import type { Timeline } from '../../../backup/archive.ts';
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { OpenMember } from '../../member/open.ts';
+import { keysIn, urlIn, withKeys } from '../backup/naming.ts';
 import { rotateAuthorities } from '../keys/rotate.ts';
 import type { Reconciler } from '../reconciler/reconciler.ts';
 import type { LocalSettings } from '../settings/local.ts';
@@ -16,14 +16,16 @@ import { MASTER_LIMITS } from '../state/limits.ts';
 import type { Master } from '../state/master.ts';
 import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
 import { nextVersion, openRecord, writeVersions } from '../state/settings/record.ts';
-import { type ClusterSettings, textIn, type UncheckedArchive } from '../state/settings/values.ts';
+import type { ClusterSettings, UncheckedArchive } from '../state/settings/values.ts';
 import { commit, type Records } from '../state/store.ts';
 import { retireTokens } from './commit.ts';
 import { combine, type Evidence } from './evidence.ts';
-import { askArchive } from './gather.ts';
+import { askArchive, findArchives, followDepartures } from './gather.ts';
+import { LateSettings } from './late-settings.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { findMissingKeys, storedGeneration } from './plan.ts';
 import { readerOf, readRecords } from './point.ts';
+import { findSettings } from './settings.ts';
 import { findDeletedTokens, findRevocations, newestKeys } from './trust.ts';
 
 /** Applies what the archives have that the plan of this generation could not check. */
@@ -31,12 +33,23 @@ export function catchUpReconciler(
   master: Master,
   { member, local }: { readonly member: OpenMember; readonly local: LocalSettings },
 ): Reconciler {
+  const late = new LateSettings(master, member.kv);
+  const read = new Map<string, Evidence>();
   let settledVersion: number | undefined;
   const reconcile = async (): Promise<void> => {
     const settings = local.copy;
     if (settings.version === settledVersion) return;
+    if (settings.unchecked === undefined) read.clear();
     const outcomes: CatchUp[] = [];
-    for (const named of settings.unchecked ?? []) outcomes.push(await catchUp(master, member, { named, settings }));
+    const errors: unknown[] = [];
+    for (const named of settings.unchecked ?? []) {
+      try {
+        outcomes.push(await catchUp(master, member, { named, settings, late, read }));
+      } catch (error) {
+        errors.push(error); // The next archive may have revocations.
+      }
+    }
+    if (errors.length > 0) throw errors[0];
     // Only new settings bring another archive or key.
     if (!outcomes.includes('retry')) settledVersion = settings.version;
   };
@@ -46,33 +59,60 @@ export function catchUpReconciler(
 
 type CatchUp = 'done' | 'lacks-key' | 'retry';
 
+interface Task {
+  readonly named: UncheckedArchive;
+  readonly settings: ClusterSettings;
+  readonly late: LateSettings;
+  /** The evidence of the unchecked archives that have responded, by URL. Applying it takes several runs. */
+  readonly read: Map<string, Evidence>;
+}
+
 /**
- * Applies the trust in an archive that the plan could not check, and then forgets it.
+ * Applies the trust and the settings in an archive that the plan could not check, and then forgets it.
  * Errors: StoreError; ExitError.
  */
-async function catchUp(
-  master: Master,
-  member: OpenMember,
-  { named, settings }: { readonly named: UncheckedArchive; readonly settings: ClusterSettings },
-): Promise<CatchUp> {
-  const { machine, logger } = master;
-  const url = textIn(named.values, 'backup-url');
+async function catchUp(master: Master, member: OpenMember, task: Task): Promise<CatchUp> {
+  const [{ machine, logger }, { named, settings, late, read }] = [master, task];
+  const url = urlIn(named.values);
   const records = await readRecords(readerOf(member.kv));
-  const writer = writerOf(storedGeneration(records));
-  // The operator may have corrected the key since.
-  const values = url === textIn(settings.values, 'backup-url') ? settings.values : named.values;
-  const belongsTo = ({ id }: Timeline): boolean => id === writer?.parent;
-  const query = { records, sealKey: readSealKey(machine), writer: writer?.id, belongsTo };
-  const timeoutMs = RECOVERY_LIMITS.catchUpEvidenceMs;
-  const evidence = combine([await askArchive({ ...named, values }, query, { host: machine, timeoutMs })]);
-  const isRead = evidence.unchecked.length === 0;
+  const evidence = read.get(url) ?? (await gather(master, records, task));
+  const isRead = evidence.unchecked.every(({ values }) => urlIn(values) !== url);
+  if (isRead) read.set(url, evidence);
   if ((isRead || evidence.lacksKey) && !(await applyTrust(master, member, { records, evidence }))) return 'retry';
   if (!isRead && machine.clock.wallMs() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs)
     return evidence.lacksKey ? 'lacks-key' : 'retry';
-  if (!(await forget(master, member.kv, { url, evidence }))) return 'retry';
+  const [seen, sealKey] = [await readState(member.kv), readSealKey(machine)];
+  const { current, change } = openRecord(seen.record, sealKey) ?? {};
+  if (current?.version !== settings.version || change !== undefined) return 'retry';
+  if (!(await late.apply({ named, evidence, seen, current, isLeader: member.backup.isLeader }))) return 'retry';
+  // A later restore takes the highest version for the newest.
+  const version = Math.max(nextVersion(seen), findSettings(undefined, { local: current, evidence }).newest.version + 1);
+  const further = evidence.unchecked.map((each) => ({ ...each, baseline: named.baseline }));
+  const left = findArchives([...(current.unchecked ?? []), ...further]).filter(({ values }) => urlIn(values) !== url);
+  const next = { ...current, version, unchecked: left.length > 0 ? left : undefined };
+  if (!(await writeVersions(member.kv, { current: next }, { seen, sealKey }))) return 'retry';
   if (isRead) logger.info({}, 'checked the archive that the recovery could not reach');
   else logger.warn({}, 'gave up on an archive that the recovery could not check');
   return 'done';
+}
+
+/** Reads an archive, and those to which the cluster has moved from it. */
+async function gather({ machine, logger }: Master, records: Records, { named, settings }: Task): Promise<Evidence> {
+  const writer = writerOf(storedGeneration(records));
+  const [url, keys] = [urlIn(named.values), keysIn(named.values)];
+  // The operator may have corrected or added the key since.
+  const allKeys = keys.length === 0 ? [] : [...keys, ...keysIn(settings.values)];
+  const values = url === urlIn(settings.values) ? settings.values : withKeys(url, allKeys);
+  const belongsTo = ({ id }: Timeline): boolean => id === writer?.parent;
+  const sealKey = readSealKey(machine);
+  const query = { records, sealKey, writer: writer?.id, belongsTo, revision: named.revision };
+  const options = { host: machine, timeoutMs: RECOVERY_LIMITS.catchUpEvidenceMs };
+  const found = combine([{ sealKeys: [sealKey] }, await askArchive({ ...named, values }, query, options)]);
+  if (found.unchecked.length > 0 && !found.lacksKey) return found;
+  const evidence = await followDepartures(found, query, options);
+  const own = { place: machine.pki, authorities: readAuthorities(machine) };
+  for (const warning of [...evidence.warnings, ...findMissingKeys(own, evidence)]) logger.warn({}, warning);
+  return evidence;
 }
 
 /** Reports whether nothing is left to do. Only the leader rotates the CAs. */
@@ -92,10 +132,7 @@ async function applyTrust(
   await retireTokens(kv, findDeletedTokens(records, evidence));
   const own = { place: machine.pki, authorities: readAuthorities(machine) };
   const step = nextRotationStep(own.authorities, newestKeys(own, new Map(), evidence).authorities);
-  if (step === undefined) {
-    for (const warning of [...evidence.warnings, ...findMissingKeys(own, evidence)]) logger.warn({}, warning);
-    return true;
-  }
+  if (step === undefined) return true;
   if (!backup.isLeader) return false;
   logger.warn({}, "the archive has replaced this cluster's CAs; rotating to the new ones");
   const say = (line: string): void => logger.info({}, line);
@@ -112,20 +149,4 @@ export function nextRotationStep(
   if (here.oldestMs < here.signerMs) return here.oldestMs < there.oldestMs ? { isFinal: true } : undefined;
   if (here.signerMs >= there.signerMs) return undefined;
   return { isFinal: false, next: there.oldestMs === there.newestMs ? newest : signersOf(newest) };
-}
-
-/** Reports whether it could write the settings. */
-async function forget(
-  { machine }: Master,
-  kv: KvClient,
-  { url, evidence }: { readonly url: string; readonly evidence: Evidence },
-): Promise<boolean> {
-  const [seen, sealKey] = [await readState(kv), readSealKey(machine)];
-  const { current, change } = openRecord(seen.record, sealKey) ?? {};
-  if (current?.unchecked === undefined || change !== undefined) return false;
-  const left = current.unchecked.filter(({ values }) => textIn(values, 'backup-url') !== url);
-  // A later restore takes the highest version for the newest.
-  const version = Math.max(nextVersion(seen), ...evidence.files.map(({ settings }) => (settings?.version ?? 0) + 1));
-  const next = { ...current, version, unchecked: left.length > 0 ? left : undefined };
-  return writeVersions(kv, { current: next }, { seen, sealKey });
 }

@@ -2,12 +2,14 @@
 
 import type { Point } from '../../../backup/format/names.ts';
 import type { NewestValues } from '../../../backup/read/newest-values.ts';
+import type { Departure } from '../backup/departure.ts';
 import { parseChecked } from '../state/checked-files.ts';
 import type { Generation } from '../state/generation/generation.ts';
+import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { type Authorities, findKeyFaults, type ReadKeyFile, SHARED_FILES } from '../state/keys/authorities.ts';
 import { parseRevokedFile, REVOKED_FILE, type Revocation } from '../state/revocations.ts';
 import { COPY_FILE, type SettingsCopy } from '../state/settings/copy.ts';
-import type { KeptSettings, UncheckedArchive } from '../state/settings/values.ts';
+import type { KeptSettings, UncheckedArchive, Values } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
 
 /** The data that a generation begins with. */
@@ -35,6 +37,8 @@ export interface History extends Omit<NewestValues, 'damage'> {
   /** The oldest revision that it is known to have. */
   readonly fromRevision: number;
   readonly timeline?: { readonly number: number; readonly id: string };
+  /** The archive of the timeline, if only a departure has led to it. */
+  readonly movedTo?: Values;
 }
 
 /** What is known about a cluster besides the restored point. */
@@ -46,6 +50,11 @@ export interface Evidence {
   /** Replaced keys that open the point's records. */
   readonly sealKeys: readonly string[];
   readonly unchecked: readonly UncheckedArchive[];
+  /** The URLs of the archives that were asked. */
+  readonly asked: readonly string[];
+  readonly departures: readonly Departure[];
+  /** Why there may be writes that no history shows. */
+  readonly unknown: readonly string[];
   /** Set if an archive continues after the point under a key that is not known. */
   readonly lacksKey: boolean;
   readonly warnings: readonly string[];
@@ -58,9 +67,18 @@ export const combine = (parts: readonly Partial<Evidence>[]): Evidence => ({
   generations: parts.flatMap(({ generations = [] }) => generations),
   sealKeys: parts.flatMap(({ sealKeys = [] }) => sealKeys),
   unchecked: parts.flatMap(({ unchecked = [] }) => unchecked),
+  asked: parts.flatMap(({ asked = [] }) => asked),
+  departures: parts.flatMap(({ departures = [] }) => departures),
+  unknown: parts.flatMap(({ unknown = [] }) => unknown),
   lacksKey: parts.some(({ lacksKey }) => lacksKey),
   warnings: parts.flatMap(({ warnings = [] }) => warnings),
 });
+
+/** Returns the IDs of all timelines, if they may be in several archives. */
+export const relatedTimelinesOf = ({ histories, departures, asked }: Evidence): readonly string[] | undefined =>
+  departures.length === 0 && asked.length < 2
+    ? undefined
+    : histories.flatMap(({ timeline }) => timeline?.id ?? []).slice(-GENERATION_LIMITS.ids);
 
 /** Parses a copy of `pki/`. */
 export function parseKeyFiles(place: string, read: ReadKeyFile): KeyFiles {

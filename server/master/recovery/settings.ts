@@ -1,6 +1,8 @@
 /** Combines the settings of a restored point with the newest ones, as the `onRestore` of each setting says. */
 
+import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { urlIn } from '../backup/naming.ts';
 import { resourcesElsewhere } from '../settings/harm.ts';
 import { openRecord, SETTINGS_RECORD, type SettingsRecord, type Versions } from '../state/settings/record.ts';
 import { releaseIn, releaseOfData, releaseStateOf, withRelease } from '../state/settings/release.ts';
@@ -12,6 +14,7 @@ import {
   differingNames,
   pick,
   textIn,
+  type UncheckedArchive,
   type Values,
   withoutApplied,
 } from '../state/settings/values.ts';
@@ -104,11 +107,8 @@ export async function mergeSettings(
   { point, newest, isGuessed }: KnownSettings,
   findFault: FindFault,
 ): Promise<{ readonly settings: ClusterSettings; readonly warnings: readonly string[] }> {
-  // A cluster that has changed to a file of keys has not asked for Secrets in clear.
-  const isTaken = (name: string): boolean =>
-    policyOf(name) === 'newest' && !(name === SECRETS_ENCRYPTION && PROVIDER_CONFIG in newest.values);
   const warnings = isGuessed ? ["no known key opens the point's settings, so those in pki/ are used"] : [];
-  const merged = take(point, newest, isTaken);
+  const merged = take(point, newest, (name) => outlastsRestore(name, newest));
   if ((await findFault(merged)) === undefined) return { settings: merged, warnings };
   // Gates and API versions are the settings that another release may not know.
   const base = isGuessed ? { ...point, values: pick(point.values, (name) => clusterTopicOf(name) !== 'api') } : point;
@@ -122,6 +122,63 @@ export async function mergeSettings(
   }
   return { settings, warnings };
 }
+
+/** A cluster that has changed to a file of keys has not asked for Secrets in clear. */
+const outlastsRestore = (name: string, newest: ClusterSettings): boolean =>
+  policyOf(name) === 'newest' && !(name === SECRETS_ENCRYPTION && PROVIDER_CONFIG in newest.values);
+
+/** Returns the archives that the masters must check, each with the settings to compare it with. */
+export function listUnchecked({ newest }: KnownSettings, evidence: Evidence): ClusterSettings['unchecked'] {
+  const baseline = { version: newest.version, digests: digestsOf(newest.values) };
+  // The versions since an earlier recovery may have overtaken those in its archive, so only its baseline finds them.
+  const earlier = (newest.unchecked ?? []).filter((each) => each.baseline !== undefined);
+  const byUrl = new Map(earlier.map((each) => [urlIn(each.values), each]));
+  for (const each of evidence.unchecked)
+    byUrl.set(urlIn(each.values), { baseline, ...byUrl.get(urlIn(each.values)), ...each });
+  return byUrl.size === 0 ? undefined : [...byUrl.values()];
+}
+
+/** Some settings that a recovery would have taken `from` an archive, if it had reached it. */
+export interface Late {
+  readonly names: readonly string[];
+  readonly from: ClusterSettings;
+}
+
+/** Finds the settings that have changed in an archive since its baseline. A change since the recovery is newer still. */
+export function findLateSettings(
+  current: ClusterSettings,
+  { named, evidence }: { readonly named: UncheckedArchive; readonly evidence: Evidence },
+): Late | undefined {
+  const { baseline, revision } = named;
+  const from = findSettings(undefined, { local: { ...current, version: 0 }, evidence }).newest;
+  const isWrittenSince = evidence.histories.some(
+    ({ values }) => (values.get(SETTINGS_RECORD.key)?.modRevision ?? 0) > revision,
+  );
+  if (baseline === undefined ? !isWrittenSince : from.version < baseline.version) return undefined;
+  const own = digestsOf(current.values);
+  const isUntouched = (name: string): boolean => baseline === undefined || own[name] === baseline.digests[name];
+  const names = differingNames(current.values, from.values);
+  return { from, names: names.filter((name) => outlastsRestore(name, from) && isUntouched(name)) };
+}
+
+/** Returns the settings with late ones. The baselines follow, so that a later archive can replace those again. */
+export function takeLateSettings(current: ClusterSettings, { from, names }: Late): ClusterSettings {
+  const isTaken = (name: string): boolean => names.includes(name);
+  const taken = digestsOf(pick(from.values, isTaken));
+  const unchecked = current.unchecked?.map(({ baseline, ...archive }) => ({
+    ...archive,
+    baseline: baseline && {
+      version: from.version,
+      digests: { ...pick(baseline.digests, (name) => !isTaken(name)), ...taken },
+    },
+  }));
+  return { ...take(current, from, isTaken), unchecked };
+}
+
+const digestsOf = (values: Values): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [name, hash('sha256', JSON.stringify(value), 'base64')]),
+  );
 
 const take = (own: ClusterSettings, from: ClusterSettings, isTaken: (name: string) => boolean): ClusterSettings => ({
   ...own,

@@ -16,6 +16,7 @@ import { masterRenewal } from '../keys/renewal.ts';
 import { membersReconciler, reportReconciler } from '../membership/reconcilers.ts';
 import { type ReconcilerStatus, Reconcilers, reconcilerMetrics } from '../reconciler/reconciler.ts';
 import { catchUpReconciler } from '../recovery/catch-up.ts';
+import { FormerArchives } from '../recovery/former-archives.ts';
 import { RECOVERY_LIMITS } from '../recovery/limits.ts';
 import { chooseSettings, settingsReconcilers, startSettings } from '../settings/reconcilers.ts';
 import { completeStart } from '../start/complete-start.ts';
@@ -95,6 +96,7 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
   const start = await chooseSettings(placed, { local, member });
   await confirmFiles(placed, kv, start);
   await startSettings(placed, start, { local, member });
+  void reconcilers.start(new FormerArchives(placed, { local, member }));
   // A master often has credentials for the archive that the command of a recovery lacked.
   const caughtUp = reconcilers.start(catchUpReconciler(placed, { local, member }));
   await withTimeout(machine.clock, RECOVERY_LIMITS.contactMs, caughtUp, () => undefined);

@@ -20,6 +20,8 @@ export interface Generation {
   readonly firstRevision?: number | undefined;
   /** The ID of the timeline that had its data then. */
   readonly parentTimeline?: string | undefined;
+  /** The IDs of the cluster's timelines in all its archives, if it had moved between some. */
+  readonly relatedTimelines?: readonly string[] | undefined;
 }
 
 /** What a master's record says about generations. */
@@ -90,8 +92,15 @@ export const hasBegun = (stored: Generation, resumed: Generation): boolean =>
   stored.firstRevision !== undefined && stored.number >= resumed.number;
 
 /** Returns the name under which a generation writes to the archive. Earlier ones write under their cluster's alone. */
-export const writerOf = ({ id, firstRevision, parentTimeline }: Generation): TimelineWriter | undefined =>
-  firstRevision === undefined ? undefined : { id: `${id}-${firstRevision}`, parent: parentTimeline };
+export const writerOf = ({
+  id,
+  firstRevision,
+  parentTimeline,
+  relatedTimelines,
+}: Generation): TimelineWriter | undefined =>
+  firstRevision === undefined
+    ? undefined
+    : { id: `${id}-${firstRevision}`, parent: parentTimeline, related: relatedTimelines };
 
 /** Adds to `own` what another record of the same generation knows. Records of other generations change nothing. */
 export function merge(own: Generation, other: Generation): Generation {

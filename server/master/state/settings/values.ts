@@ -42,12 +42,16 @@ export interface ClusterSettings {
   readonly unchecked?: readonly UncheckedArchive[] | undefined;
 }
 
-/** An archive that may have revocations or keys from after `revision`. */
+/** An archive that may have revocations, keys or settings from after `revision`. */
 export interface UncheckedArchive {
   /** Its URL and its keys. */
   readonly values: Values;
   readonly revision: number;
   readonly sinceMs: number;
+  /** The newest settings that the recovery knew, with a digest of each value. Release 0.5.0 omits it. */
+  readonly baseline?: { readonly version: number; readonly digests: Readonly<Record<string, string>> } | undefined;
+  /** The `cluster` of the timeline that named this archive as its continuation. */
+  readonly cluster?: string | undefined;
 }
 
 /** A master's copy of the newest final version that it knows. */
