@@ -18,6 +18,7 @@ export type OperatorAction =
   | 'restore'
   | 'resume'
   | 'stop-other-generation'
+  | 'remove-timeline'
   | 'rotate-certificates'
   | 'rotate-cas'
   | 'finish-rotation'

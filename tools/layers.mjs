@@ -72,6 +72,8 @@ const MAY_IMPORT = {
   // An entry point: the `member` command with a faulty disk.
   'chaos/cluster/test-build': [...CORE, 'config', 'server', 'cli', 'chaos'],
   // Whole masters with their clients and faults, which the benchmarks use too.
+  // Its operator parses advice with the real command line.
+  'chaos/life': [...CORE, 'kube-client', 'config', 'server', 'cli', 'chaos'],
   'chaos/cluster/site': ['base', 'kube-client', 'test/kit', 'chaos/checkers'],
   // Checkers take plain data, so that any history can be checked.
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],

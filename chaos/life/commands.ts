@@ -28,6 +28,7 @@ export const COMMANDS = {
   'certs revoke': DRAWN,
   'backup now': DRAWN,
   'backup prune': DRAWN,
+  'backup remove': DRAWN,
   'backup restore': DRAWN,
   'backup verify': DRAWN,
   'snapshot restore': DRAWN,
@@ -70,7 +71,6 @@ export const COMMANDS = {
   'takeover status': NEEDS_ETCD,
   'takeover switch': NEEDS_ETCD,
   'backup repair': 'it changes only the archive, which a life does not damage',
-  'backup remove': 'it deletes a timeline on purpose, and changes no master',
 } as const satisfies Record<Exclude<CommandName, `chaos ${string}`>, true | string>;
 
 export type DrawnCommand = {

@@ -13,6 +13,10 @@ export interface Lab {
   readonly boxes: readonly Box[];
   /** The faults that only this lab can inject. Each lasts until `heal`, or ends earlier. */
   readonly faults: Readonly<Record<string, (box: Box) => unknown>>;
+  /** The URL of the archive with which the cluster is founded. */
+  readonly archiveUrl: string;
+  /** A lab without them plays no episodes. */
+  readonly controls?: Controls;
   /** Whether the archive has failed at any time. */
   readonly hasArchiveFailed: boolean;
   /** Carries the administrator's calls to the API servers of the boxes that are not `isReplaced`. */
@@ -28,6 +32,22 @@ export interface Lab {
   fail(text: string): void;
 }
 
+/** What the episodes need in order to inject exact faults, and to see their effect. */
+export interface Controls {
+  /** Cuts all links between two groups until `Lab.heal`. */
+  partition(group: readonly Place[], rest: readonly Place[]): void;
+  setClockSkew(box: Box, skewMs: number): void;
+  /** Makes an archive unreachable for good. */
+  destroyArchive(url: string): void;
+  /** Returns how often a member has opened its client port on a box. */
+  memberStarts(box: Box): number;
+}
+
+type Place = Pick<Box, 'name' | 'address'>;
+
+/** The place of all archives in the network. */
+export const ARCHIVE: Place = { name: 'the archive', address: 'archive' };
+
 /** One machine, whose service manager restarts `keelson server` as the packaged unit does. */
 export interface Box {
   readonly name: string;
@@ -35,6 +55,8 @@ export interface Box {
   readonly paths: MasterPaths;
   /** The flags of `keelson server` besides those of the lab, the name, the address and the directory. */
   flags: Readonly<Record<string, string>>;
+  /** Its `--backup-url`. Without one, it follows the cluster's settings. */
+  archiveUrl: string | undefined;
   readonly history: BoxHistory;
   /** Whether the service runs or is about to be restarted. */
   readonly isActive: boolean;
@@ -57,9 +79,9 @@ export interface Box {
   writeFile(name: string, text: string): Promise<string>;
   /** Copies `pki/` to a folder outside the directory, and returns its path. */
   savePki(): Promise<string>;
-  /** Copies the directory, and returns a function that puts the copy back while the machine is off. */
-  takeImage(): Promise<() => Promise<void>>;
-  /** Runs a command on the directory, or on the lab's archive. */
+  /** Copies the directory, and returns a function that puts the copy back, or on another box, while that is off. */
+  takeImage(): Promise<(to?: Box) => Promise<void>>;
+  /** Runs a command on the directory, or on its archive. */
   run(line: CommandLine, options?: { readonly killAfterMs?: number | undefined }): Promise<Result>;
 }
 

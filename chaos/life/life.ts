@@ -4,11 +4,13 @@ import type { Prng } from '../../base/prng.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Identity } from '../../kube-client/access.ts';
+import type { HttpRequest } from '../../kube-client/connections.ts';
 import { pollUntil, using } from '../../server/host/wait.ts';
+import { adminAccess } from '../../server/master/state/admin-api.ts';
 import { type MasterRecord, readRecord, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
-import type { Box, CommandLine, Lab, Result } from './lab.ts';
+import { apiUrlOf, type Box, type CommandLine, type Lab, type Result } from './lab.ts';
 
 /** The JSON of `keelson status`. */
 export type Status = Observation & { readonly problems: readonly Problem[] };
@@ -59,11 +61,14 @@ export class Life {
   readonly images = new Map<Box, () => Promise<void>>();
   /** Whether a rotation of the CAs may have begun. */
   hasRotated = false;
+  /** The archive that the cluster should use. */
+  archiveUrl: string;
   #names = 0;
 
   constructor(lab: Lab, prng: Prng) {
     this.lab = lab;
     this.prng = prng;
+    this.archiveUrl = lab.archiveUrl;
   }
 
   /** The boxes that have joined the current generation. */
@@ -131,6 +136,20 @@ export function recordOf({ paths }: Box): MasterRecord | undefined {
 /** Runs `work` on the store, with a box's certificate. */
 export const withStore = async <T>(lab: Lab, { paths }: Box, work: (kv: KvClient) => Promise<T>): Promise<T> =>
   using(lab.connect(storeAccess(paths, requireRecord(paths))), work);
+
+/** Calls a box's API as its administrator. Returns the response, or undefined after any failure. */
+export function callApi<T = object>(
+  life: Life,
+  box: Box,
+  { path, ...request }: Omit<HttpRequest, 'url' | 'timeoutMs'> & { readonly path: string },
+): Promise<T | undefined> {
+  const call = async (): Promise<T | undefined> => {
+    const url = apiUrlOf(box) + path;
+    const { status, text } = await life.lab.send(adminAccess(box.paths), { ...request, url, timeoutMs: 5000 });
+    return status < 300 ? JSON.parse(text) : undefined;
+  };
+  return life.unlessAbandoned(call().catch(() => undefined));
+}
 
 /** Reports whether a command exits with 0. */
 export const succeeds = async (command: Promise<Result>): Promise<boolean> => (await command).code === 0;

@@ -17,6 +17,7 @@ export async function found(life: Life, size: number): Promise<void> {
       ...own,
       ...(isListed ? { join: boxes.map(apiUrlOf).join(), token: PRESHARED_TOKEN } : { init: 'true' }),
     };
+    box.archiveUrl = life.archiveUrl;
     life.wanted.add(box);
     box.start();
   }
@@ -49,6 +50,7 @@ export async function reinstall(life: Life, box: Box): Promise<void> {
   life.images.delete(box);
   await box.powerOff();
   await life.unlessAbandoned(box.erase());
+  box.archiveUrl = life.archiveUrl;
   Object.assign(box.history, { isReplaced: false, isDamaged: false });
 }
 

@@ -5,74 +5,77 @@ import { sleep } from '../../io/timers.ts';
 import { STATUS_LIMITS } from '../../server/master/status/limits.ts';
 import { recover, restore } from './disasters.ts';
 import { setFull } from './faults.ts';
-import type { Box, Result } from './lab.ts';
+import type { Box, CommandLine, Result } from './lab.ts';
 import type { Life, Status } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
+import { findPrinted } from './printed.ts';
 
 /** How long a problem may last before the operator acts, and before the next remedy is tried. */
 const REMEDY_DELAY_MS = { first: 4000, next: 25_000 };
-const GIVE_UP_MS = 240_000;
+const GIVE_UP_MS = 360_000;
 
 interface Remedy {
   /** What an advice must say for a person to take this action. */
   readonly words: RegExp;
   /** `box` is the master that the advice concerns, or else the one that has printed it. */
-  perform(life: Life, box: Box, status: Status | undefined): Promise<unknown>;
+  perform(life: Life, box: Box, advice: string): Promise<unknown>;
 }
 
+/** Returns the remedy that runs the command which begins with `start`, exactly as the advice prints it. */
+function printed(
+  start: string,
+  perform: (life: Life, box: Box, line: CommandLine) => Promise<unknown> = (life, _, line) => life.run(line),
+): Remedy {
+  return {
+    words: new RegExp(`keelson ${start}`),
+    perform: (life, box, advice) => perform(life, box, findPrinted(advice, start)),
+  };
+}
+
+/** Returns a function that runs `line` in place of the manual's form of that command. */
+const replacing =
+  (life: Life, line: CommandLine): Life['run'] =>
+  (usual, options) =>
+    life.run(usual[0] === line[0] ? line : usual, options);
+
 export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
-  remove: {
-    words: /keelson cluster remove/,
-    perform: (life, box) => {
-      box.history.isLeaving = true;
-      return life.run(['cluster remove', box.name]);
-    },
-  },
-  rebuild: {
-    words: /keelson cluster rebuild/,
-    perform: async (life, box) => follow(life, box, await rebuild(box, life.run)),
-  },
+  remove: printed('cluster remove', (life, box, line) => {
+    box.history.isLeaving = true;
+    return life.run(line);
+  }),
+  rebuild: printed('cluster rebuild', async (life, box, line) =>
+    follow(life, box, await rebuild(box, replacing(life, line))),
+  ),
   rejoin: { words: /away and|join again|token create|new token|another directory/, perform: joinBox },
   'replace-pki': {
     words: /pki\/ of another master|copy it from another master/,
     perform: async (life, box) => {
       const other = life.masters.find((each) => each !== box && !each.history.isDamaged && !each.history.isLeaving);
-      if (other === undefined) return REMEDIES.restore.perform(life, box, undefined);
+      if (other === undefined) return REMEDIES.restore.perform(life, box, '');
       await box.powerOff();
       await box.copyPki(other);
       return box.start();
     },
   },
-  recover: { words: /keelson cluster recover/, perform: (life) => recover(life, life.run) },
+  recover: printed('cluster recover', (life, _, line) => recover(life, replacing(life, line))),
   restore: { words: /restore a backup/, perform: (life, box) => restore(life, { box, run: life.run }) },
-  resume: {
-    words: /keelson cluster resume/,
-    perform: async (life) => {
-      const { masters } = life;
-      for (const box of masters) await box.powerOff();
-      for (const on of masters) await life.run(['cluster resume'], { on });
-      for (const box of masters) box.start();
-    },
-  },
+  resume: printed('cluster resume', async (life, _, line) => {
+    const { masters } = life;
+    for (const box of masters) await box.powerOff();
+    for (const on of masters) await life.run(line, { on });
+    for (const box of masters) box.start();
+  }),
   'stop-other-generation': {
     words: /stop all masters of the other/,
     perform: ({ lab }) =>
       Promise.all(lab.boxes.filter(({ history }) => history.isReplaced).map((box) => box.powerOff())),
   },
-  'rotate-certificates': {
-    words: /keelson certs rotate on/,
-    perform: (life, on) => life.run(['certs rotate'], { on }),
-  },
-  'rotate-cas': { words: /--ca (?:if|again)/, perform: (life) => life.run(['certs rotate', '--ca', '--timeout=45s']) },
-  'finish-rotation': {
-    words: /--ca --finish/,
-    perform: (life) => life.run(['certs rotate', '--ca', '--finish', '--timeout=45s']),
-  },
-  'finish-upgrade': {
-    words: /keelson upgrade --to/,
-    perform: (life, _, status) => life.run(['upgrade', `--to=${status?.kubernetes?.current}`]),
-  },
-  'back-up': { words: /keelson backup now/, perform: (life) => life.run(['backup now', '--timeout=45s']) },
+  'remove-timeline': printed('backup remove'),
+  'finish-rotation': printed('certs rotate --ca --finish'),
+  'rotate-cas': printed('certs rotate --ca'),
+  'rotate-certificates': printed('certs rotate', (life, on, line) => life.run(line, { on })),
+  'finish-upgrade': printed('upgrade --to'),
+  'back-up': printed('backup now'),
   restart: { words: /restart it/, perform: (_, box) => box.powerOff().then(() => box.start()) },
   start: {
     words: /start it|start and connect|finish its join/,
@@ -109,12 +112,7 @@ export async function repair(life: Life): Promise<Status | undefined> {
       const known = seen.get(key) ?? { atMs: lab.clock.nowMs() + REMEDY_DELAY_MS.first, attempts: 0 };
       seen.set(key, known);
       if (lab.clock.nowMs() < known.atMs || actions.length === 0) continue;
-      await follow(
-        life,
-        box,
-        { message: text, action: actions[Math.min(known.attempts++, actions.length - 1)] },
-        status,
-      );
+      await follow(life, box, { message: text, action: actions[Math.min(known.attempts++, actions.length - 1)] });
       known.atMs = lab.clock.nowMs() + REMEDY_DELAY_MS.next;
       break;
     }
@@ -156,16 +154,11 @@ function collectAdvice(
   return [...ofExits, ...ofRemovals, ...ofStatus];
 }
 
-async function follow(
-  life: Life,
-  box: Box,
-  { message, action }: Pick<Result, 'message' | 'action'>,
-  status?: Status,
-): Promise<void> {
+async function follow(life: Life, box: Box, { message, action }: Pick<Result, 'message' | 'action'>): Promise<void> {
   if (action === undefined) return;
   life.lab.note(`the operator follows the advice "${action}" for ${box.name}`);
   if (!REMEDIES[action].words.test(message)) life.lab.fail(`the action ${action} is not what this says: ${message}`);
-  await REMEDIES[action].perform(life, box, status);
+  await REMEDIES[action].perform(life, box, message);
 }
 
 const isClean = ({ wanted }: Life, { problems, notChecked, members }: Status): boolean =>

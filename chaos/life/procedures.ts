@@ -8,6 +8,10 @@ import { releaseIn } from '../../server/master/state/settings/release.ts';
 import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
 import { recover, restore, restoreSnapshot, resume } from './disasters.ts';
 import { rotateSecrets } from './encryption.ts';
+import { returnOldMasters } from './episodes/old-masters.ts';
+import { recoverMinority, tryRestore } from './episodes/second-cluster.ts';
+import type { Episode } from './episodes/sides.ts';
+import { useWrongMachine } from './episodes/wrong-machine.ts';
 import type { Box, Result } from './lab.ts';
 import { type Life, type Promises, RETENTION, succeeds } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
@@ -84,8 +88,25 @@ export const DISASTERS = {
   },
 } satisfies Record<string, Procedure>;
 
-export const PROCEDURES: Readonly<Record<ProcedureName, Procedure>> = { ...CHANGES, ...DISASTERS };
-export type ProcedureName = keyof typeof CHANGES | keyof typeof DISASTERS;
+const episode =
+  (play: Episode): Procedure =>
+  async (life) => {
+    const { controls } = life.lab;
+    if (controls === undefined) life.lab.note('only the simulator plays this episode');
+    else await play(life, controls);
+    return controls !== undefined;
+  };
+
+/** The procedures that begin with a healthy cluster, inject their own faults, and are followed by a repair. */
+export const EPISODES = {
+  'trial-restore': episode(tryRestore),
+  'recover-minority': episode(recoverMinority),
+  'old-masters-return': episode(returnOldMasters),
+  'wrong-machine': episode(useWrongMachine),
+} satisfies Record<string, Procedure>;
+
+export const PROCEDURES: Readonly<Record<ProcedureName, Procedure>> = { ...CHANGES, ...DISASTERS, ...EPISODES };
+export type ProcedureName = keyof typeof CHANGES | keyof typeof DISASTERS | keyof typeof EPISODES;
 export const PROCEDURE_NAMES = Object.keys(PROCEDURES) as readonly ProcedureName[];
 
 /** In the simulator, the API server of the box whose name follows cannot start with this value of `UNUSABLE.setting`. */

@@ -11,14 +11,14 @@ import type { Lab } from './lab.ts';
 import { Life, type Script, settle } from './life.ts';
 import { found, START_MS } from './membership.ts';
 import { repair } from './operator.ts';
-import { DISASTERS, PROCEDURE_NAMES, PROCEDURES, type ProcedureName } from './procedures.ts';
+import { DISASTERS, EPISODES, PROCEDURE_NAMES, PROCEDURES, type ProcedureName } from './procedures.ts';
 
 const STEPS = 4;
 
 /** Returns the procedures of a life. With n procedures, any n² consecutive seeds begin with every ordered pair. */
 export function drawProcedures(seed: number): readonly ProcedureName[] {
   const prng = new Prng(seed ^ 0x11fe);
-  const pair = [seed, seed + Math.floor(seed / PROCEDURE_NAMES.length) * 7 + 5].map(
+  const pair = [seed, seed + Math.floor(seed / PROCEDURE_NAMES.length) + 5].map(
     (i) => PROCEDURE_NAMES[i % PROCEDURE_NAMES.length] as ProcedureName,
   );
   return [...pair, ...Array.from({ length: STEPS - 2 }, () => prng.pick(PROCEDURE_NAMES))];
@@ -60,6 +60,13 @@ export async function playLife(
     await noteHealthy(life);
     if (typeof steps === 'function') await steps(life, recuperate);
     for (const name of names) {
+      if (name in EPISODES) {
+        if (running.length > 0) await recuperate();
+        lab.note(`== ${name}`);
+        await perform(life, name);
+        await recuperate();
+        continue;
+      }
       const isDisaster = name in DISASTERS;
       // A resume needs a majority of the original masters.
       const isWhole = [...life.wanted].every(
@@ -77,7 +84,7 @@ export async function playLife(
       if (isDisaster) await done.then(() => startReplaced(life));
       else await Promise.race([done, sleep(lab.clock, life.prng.chance(0.3) ? 6000 * life.prng.unit() ** 2 : 50_000)]);
     }
-    await recuperate();
+    if (running.length > 0 || names.length === 0) await recuperate();
   } finally {
     stopping.abort();
   }

@@ -1,9 +1,6 @@
-import { type Edit, type Mutation, planted } from './mutation.ts';
+import { type Mutation, plantedInLife } from './mutation.ts';
 
-const plant = (name: string, bug: Pick<Mutation, 'story' | 'procedures'> & Edit): Mutation => ({
-  ...planted(`masters-${name}`, { ...bug, profile: 'life' }),
-  ...(bug.procedures && { procedures: bug.procedures }),
-});
+const plant = plantedInLife('masters');
 
 /** Planted bugs in the protocols between masters. */
 export const MASTER_MUTATIONS: readonly Mutation[] = [

@@ -28,3 +28,11 @@ export function planted(name: string, of: { readonly story: string; readonly pro
   const { story, profile = 'mixed', file, find, replace } = of;
   return { name, story, profile, edits: [{ file, find, replace }] };
 }
+
+/** Returns a function that creates the mutations of a group, which are hunted in simulated lives. */
+export const plantedInLife =
+  (group: string) =>
+  (name: string, bug: Pick<Mutation, 'story' | 'procedures'> & Edit): Mutation => ({
+    ...planted(`${group}-${name}`, { ...bug, profile: 'life' }),
+    ...(bug.procedures && { procedures: bug.procedures }),
+  });

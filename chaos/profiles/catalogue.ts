@@ -8,7 +8,6 @@ import { emptiedDisks } from './emptied-disks.ts';
 import { failover } from './failover.ts';
 import { farApart } from './far-apart.ts';
 import { figureEight } from './figure-eight.ts';
-import { generations } from './generations.ts';
 import { leases } from './leases.ts';
 import { life } from './life.ts';
 import { members } from './members.ts';
@@ -37,7 +36,6 @@ export const PROFILES = {
   failover,
   'far-apart': farApart,
   'figure-eight': figureEight,
-  generations,
   leases,
   life,
   members,

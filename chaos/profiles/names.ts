@@ -25,7 +25,6 @@ export const PROFILE_NAMES = [
   'degraded-masters',
   'archive-lifecycle',
   'takeover',
-  'generations',
   'silent-master',
 ] as const;
 

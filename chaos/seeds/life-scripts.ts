@@ -62,6 +62,7 @@ export const KEPT_SCRIPTS = {
     network.partition([spare.address], originals);
     // Keeps the clients on the original masters, which thus continue their timeline.
     spare.history.isReplaced = true;
+    spare.archiveUrl = life.archiveUrl;
     await runOrFail(life, spare, ['backup restore', '--timeline=1']);
     spare.flags = { init: 'true' };
     spare.start();

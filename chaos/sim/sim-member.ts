@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { utf8Text } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { StoreError } from '../../base/store-error.ts';
@@ -71,12 +70,6 @@ export interface SimMemberOptions {
 /** The state that survives the end of a process. */
 interface Storage {
   readonly disk: SimDisk;
-  readonly backends: MemoryBackends;
-}
-
-/** A copy of a machine's storage at one moment. */
-export interface DiskImage {
-  readonly files: ReadonlyMap<string, Uint8Array>;
   readonly backends: MemoryBackends;
 }
 
@@ -183,30 +176,6 @@ export class SimMember {
     if (this.#takenOut === undefined || this.hasFounded) this.#takenOut = this.#storage;
     this.#storage = this.#newStorage();
     this.hasChangedDisks = true;
-  }
-
-  /** Erases the disk for good while the machine is off. */
-  eraseDisk(): void {
-    this.#storage = this.#newStorage();
-  }
-
-  takeImage(): DiskImage {
-    const backends = new MemoryBackends();
-    backends.copyFrom(this.#backends);
-    const files = this.disk
-      .files()
-      .map(({ path }) => [path, Uint8Array.from(this.disk.contentOf(path) ?? [])] as const);
-    return { files: new Map(files), backends };
-  }
-
-  /** Replaces the disk with an image while the machine is off. */
-  async putImage({ files, backends }: DiskImage): Promise<void> {
-    this.eraseDisk();
-    this.#backends.copyFrom(backends);
-    for (const [path, content] of files) {
-      await this.disk.makeDirectory(dirname(path));
-      await this.disk.writeFileAtomically(path, content);
-    }
   }
 
   /** Restores the original disk while the machine is off. Returns false if the empty disk's contents count by now. */

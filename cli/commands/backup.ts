@@ -109,6 +109,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Deletes a timeline with all its points, such as that of a copy that was started by mistake. It rejects the only timeline that can be restored, and one to which a cluster is seen to write.',
     examples: ['remove --backup-url s3://backups/prod --timeline 2 --dry-run'],
     flags: BACKUP_REMOVE_FLAGS,
+    takesMaster: true,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_REMOVE_FLAGS, given);
       return (await deletions()).removeReport(archive, {

@@ -7,8 +7,6 @@ import { findRunningSource } from '../../backup/read/source.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import type { Clock } from '../../io/interfaces.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import { progressOf, TERMINAL, whileWaiting } from './progress.ts';
 import { bytesOf, pointData, type Report } from './reports.ts';
 
@@ -45,7 +43,7 @@ export async function pruneReport(
 export async function removeReport(
   archive: Archive,
   { timeline: number, isDryRun }: Scope,
-  clock: Clock = nodeClock,
+  host = TERMINAL,
 ): Promise<Report> {
   if (number === undefined) throw new UsageError('--timeline is required; keelson backup list shows the timelines');
   await findTimelines(archive, number);
@@ -54,11 +52,11 @@ export async function removeReport(
     throw new UsageError(
       `no timeline but ${number} can be restored; to discard the whole backup, delete it in its store`,
     );
-  const watch = { clock, quietMs: ARCHIVER_LIMITS.heartbeatMs + CLOCK_LIMITS.uploadMs, timeline: number };
-  if ((await whileWaiting('Watching the timeline', findRunningSource(archive, watch))) !== undefined)
+  const watch = { clock: host.clock, quietMs: ARCHIVER_LIMITS.heartbeatMs + CLOCK_LIMITS.uploadMs, timeline: number };
+  if ((await whileWaiting('Watching the timeline', findRunningSource(archive, watch), host)) !== undefined)
     throw new UsageError(`a running cluster writes to timeline ${number}: stop it, or give it another --backup-url`);
-  const objects = await whileWaiting('Listing the timeline', listTimeline(archive, number));
-  if (!isDryRun) await removeTimeline(archive, { number, objects }, progressOf('Deleting'));
+  const objects = await whileWaiting('Listing the timeline', listTimeline(archive, number), host);
+  if (!isDryRun) await removeTimeline(archive, { number, objects }, progressOf('Deleting', host));
   const sizeBytes = bytesOf(objects);
   return {
     data: { dryRun: isDryRun, timeline: number, objects: objects.map(({ name }) => name), sizeBytes },

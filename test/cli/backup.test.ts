@@ -61,7 +61,8 @@ test('a timeline is removed, unless it is the only one or still grows', async (t
   const store = fixtureStore('format-2-plain');
   const archive = archiveOn(store);
   const original = [...store.objects.keys()];
-  const remove = (timeline: number, isDryRun = false) => removeReport(archive, { timeline, isDryRun }, clock);
+  const remove = (timeline: number, isDryRun = false) =>
+    removeReport(archive, { timeline, isDryRun }, { clock, printProgress: () => undefined });
   await assert.rejects(remove(1), /no timeline but 1 can be restored/);
   await assert.rejects(remove(2), /there is no timeline 2; the archive has 1/);
   const copy = await archive.claim({ number: 2, cluster: 'copy', createdMs: 0, parent: 1 });

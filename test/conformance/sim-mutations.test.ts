@@ -22,8 +22,7 @@ const QUICK = [
   ['compare-sees-nothing', 'transactions'],
   ['watch-of-the-future-told-old-events', 'watches'],
   ['takeover-forgets-last-leases', 'takeover'],
-  ['generations-trial-stops-original', 'generations'],
-  ['generations-reuses-revisions', 'members'],
+  ['generations-trial-stops-original', 'members'],
 ] as const;
 
 test('planted bugs are found; a tree that does not run finds nothing', async () => {

@@ -12,8 +12,8 @@ import { REMEDIES } from '../../life/operator.ts';
 /** What the machines share. */
 interface Shared {
   readonly folder: string;
-  /** The flags that name the archive and its key. */
-  readonly archive: readonly string[];
+  /** The file with the archive's key. */
+  readonly keyFile: string;
   note(line: string): void;
 }
 
@@ -24,6 +24,7 @@ export class ProcessBox implements Box {
   readonly paths: MasterPaths;
   readonly history = { isReplaced: false, isDamaged: false, isLeaving: false };
   flags: Box['flags'] = {};
+  archiveUrl: string | undefined;
   isActive = false;
   isReady = false;
   output = '';
@@ -77,17 +78,21 @@ export class ProcessBox implements Box {
     return this.#copy(this.paths.pki);
   }
 
-  async takeImage(): Promise<() => Promise<void>> {
+  async takeImage(): Promise<(to?: Box) => Promise<void>> {
     const image = await this.#copy(this.paths.root);
-    return () => this.remove('').then(() => cpSync(image, this.paths.root, { recursive: true }));
+    return (to = this) => to.remove('').then(() => cpSync(image, to.paths.root, { recursive: true }));
   }
 
   run([name, ...args]: CommandLine, { killAfterMs }: Parameters<Box['run']>[1] = {}): Promise<Result> {
-    const archive = name.startsWith('backup ') && name !== 'backup now' ? this.#shared.archive : [];
+    const archive = name.startsWith('backup ') && name !== 'backup now' ? this.#archive : [];
     const directory = archive.length === 0 || name === 'backup restore' ? [`--data-dir=${this.paths.root}`] : [];
     const command = this.#spawn([...name.split(' '), ...args, ...archive, ...directory]);
     if (killAfterMs !== undefined) setTimeout(() => command.stop('SIGKILL'), killAfterMs).unref();
     return resultOf(command);
+  }
+
+  get #archive(): readonly string[] {
+    return this.archiveUrl ? [`--backup-url=${this.archiveUrl}`, `--backup-key-file=${this.#shared.keyFile}`] : [];
   }
 
   /** Freezes the processes meanwhile, so that the copy is of one moment. */
@@ -102,7 +107,7 @@ export class ProcessBox implements Box {
     for (; boot === this.#boots; await pause(UNIT.restartMs)) {
       const own = { name: this.name, 'advertise-address': this.address, 'data-dir': this.paths.root, ...this.flags };
       const flags = Object.entries(own).map(([name, value]) => `--${name}=${value}`);
-      const server = this.#spawn(['server', ...this.#shared.archive, ...flags]);
+      const server = this.#spawn(['server', ...this.#archive, ...flags]);
       server.child.stdout?.on('data', (text) => {
         this.output += text;
         if (boot === this.#boots && server.output().includes(READY)) [this.isReady, this.exit] = [true, undefined];

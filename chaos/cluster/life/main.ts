@@ -23,8 +23,8 @@ const network = await createNetwork(sizeOf(seed) + 2, { includesSelf: true });
 const folder = await temporaryFolder();
 const keyFile = join(folder.path, 'backup.key');
 writeFileSync(keyFile, 'ab'.repeat(32));
-const archive = [`--backup-url=${pathToFileURL(join(folder.path, 'archive'))}`, `--backup-key-file=${keyFile}`];
-const boxes = network.hosts.map((host, i) => new ProcessBox(host, `m${i + 1}`, { folder: folder.path, archive, note }));
+const archiveUrl = pathToFileURL(join(folder.path, 'archive')).href;
+const boxes = network.hosts.map((host, i) => new ProcessBox(host, `m${i + 1}`, { folder: folder.path, keyFile, note }));
 
 /** Rotations replace the administrator's certificate, so each call reads it from its master. */
 async function call<T>({ url }: HttpCall, send: (transport: Transport) => Promise<T>) {
@@ -41,7 +41,7 @@ async function call<T>({ url }: HttpCall, send: (transport: Transport) => Promis
 const violation = await new Promise<string | undefined>((fail) => {
   const { clock, send, connect } = nodeHost;
   const lab: Lab = {
-    ...{ clock, send, connect, boxes, note, fail, faults: {}, hasArchiveFailed: false },
+    ...{ clock, send, connect, boxes, note, fail, archiveUrl, faults: {}, hasArchiveFailed: false },
     transport: {
       exchange: (request) => call(request, (transport) => transport.exchange(request)),
       lines: (request, onLine) => call(request, (transport) => transport.lines(request, onLine)),

@@ -21,13 +21,12 @@ import { Volume } from './storage.ts';
 
 /** The flags of every master. Long ticks and few controllers make a life cheaper, and change no protocol. */
 const FLAGS = {
-  'backup-url': 'file:///archive',
-  'backup-key-file': '/etc/backup.key',
   'heartbeat-interval': '400',
   'election-timeout': '2000',
   controllers: 'namespace-defaults',
 };
 
+const KEY_FILE = '/etc/backup.key';
 const KILLED: Result = { code: undefined, output: '', message: '' };
 
 /** What the lab checks while a box runs. */
@@ -44,6 +43,9 @@ export class SimBox implements Box {
   readonly volume: Volume;
   readonly history = { isReplaced: false, isDamaged: false, isLeaving: false };
   flags: Box['flags'] = {};
+  archiveUrl: string | undefined;
+  /** How far its date is ahead of the others. */
+  skewMs = 0;
   isActive = false;
   isReady = false;
   output = '';
@@ -57,7 +59,7 @@ export class SimBox implements Box {
     [this.name, this.address] = [`m${number}`, `192.0.2.${number}`];
     [this.#site, this.#observer, this.#system] = [site, observer, new Process(site.clock)];
     this.volume = new Volume(site.clock, site.prng);
-    this.volume.disk.place(FLAGS['backup-key-file'], utf8Bytes('ab'.repeat(32)));
+    this.volume.disk.place(KEY_FILE, utf8Bytes('ab'.repeat(32)));
     this.paths = pathsOf(ROOT, this.volume.files);
   }
 
@@ -98,9 +100,9 @@ export class SimBox implements Box {
     return '/home/pki';
   }
 
-  async takeImage(): Promise<() => Promise<void>> {
+  async takeImage(): Promise<(to?: Box) => Promise<void>> {
     const putBack = this.volume.copy(ROOT);
-    return () => putBack(this.volume);
+    return (to = this) => putBack((to as SimBox).volume);
   }
 
   async run([name, ...args]: CommandLine, { killAfterMs }: Parameters<Box['run']>[1] = {}): Promise<Result> {
@@ -125,7 +127,8 @@ export class SimBox implements Box {
 
   get #settings(): Settings {
     const own = { name: this.name, 'advertise-address': this.address, 'data-dir': ROOT };
-    return Settings.of('master', { ...FLAGS, ...own, ...this.flags }).on(this.volume.files);
+    const archive = this.archiveUrl && { 'backup-url': this.archiveUrl, 'backup-key-file': KEY_FILE };
+    return Settings.of('master', { ...FLAGS, ...archive, ...own, ...this.flags }).on(this.volume.files);
   }
 
   async #supervise(system: Process): Promise<void> {
@@ -161,7 +164,7 @@ export class SimBox implements Box {
 
   async #spawn(print: Placed['print'], main: (placed: Placed, host: Host) => Promise<unknown>): Promise<Result> {
     const site = this.#site;
-    const process = new Process(site.clock);
+    const process = new Process({ ...site.clock, wallMs: () => site.clock.wallMs() + this.skewMs });
     process.onExit(this.#system.onExit(() => process.kill()));
     const placed = { site, process, print, volume: this.volume, address: this.address, label: this.name };
     const ended = sleep(process.clock, 1)

@@ -4,7 +4,6 @@ import { Prng } from '../../../base/prng.ts';
 import type { Host } from '../../../server/host/host.ts';
 import { CallError } from '../../../server/process/connection.ts';
 import { openSimArchive } from '../archive/proving-master.ts';
-import { SimStore } from '../archive/store.ts';
 import type { Caller, Site } from './site.ts';
 import type { Volume } from './storage.ts';
 import { connectStore, dialStore } from './store-client.ts';
@@ -21,7 +20,7 @@ export interface Placed extends Caller {
 /** Returns the machine as that process sees it. */
 export function createHost(placed: Placed): Host {
   const { site, volume, process, address, label, print } = placed;
-  const { world, prng, objects, archiveFaults: faults } = site;
+  const { world, prng, buckets } = site;
   const { clock } = process;
   const io = {
     ...volume.mount(process),
@@ -45,7 +44,7 @@ export function createHost(placed: Placed): Host {
       }),
     lookup: async (name) => [name],
     bindOnce: async () => undefined,
-    openArchive: ({ keys }) => openSimArchive(new SimStore(objects, { world, clock, prng, faults }), keys, prng),
+    openArchive: ({ target, keys }) => openSimArchive(buckets.open(target, { address, clock }), keys, prng),
     openStorage: async () => io,
     checkDirectory: () => undefined,
     withScratch: async (work) => {

@@ -1,4 +1,4 @@
-import type { Lab } from '../../life/lab.ts';
+import type { Controls, Lab } from '../../life/lab.ts';
 import { playLife, sizeOf } from '../../life/story.ts';
 import { SimTransport, type Station } from '../api-servers/transport.ts';
 import type { World } from '../world.ts';
@@ -47,6 +47,8 @@ function createLab(site: Site): Lab {
   const lab: Lab & { hasArchiveFailed: boolean } = {
     clock,
     boxes,
+    archiveUrl: 'file:///archive',
+    controls: createControls(site),
     hasArchiveFailed: false,
     transport: new SimTransport(world.clock, prng, stationAt),
     faults: {
@@ -66,7 +68,7 @@ function createLab(site: Site): Lab {
       'kill the API server of': (box) => observer.servers.get(box)?.run.kill(),
       'fail the archive of all and': () => {
         lab.hasArchiveFailed = true;
-        site.archiveFaults.failed = prng.pick([0.1, 1]);
+        site.buckets.faults.failed = prng.pick([0.1, 1]);
       },
       'let another store accept only the CAs of': (box) => {
         const server = observer.servers.get(box);
@@ -82,7 +84,7 @@ function createLab(site: Site): Lab {
     heal: ({ disturbsSteps }) => {
       world.network.heal();
       for (const { volume } of boxes) volume.disk.heal();
-      [site.disturbsSteps, site.otherStoreCa, site.archiveFaults.failed] = [disturbsSteps, undefined, 0];
+      [site.disturbsSteps, site.otherStoreCa, site.buckets.faults.failed] = [disturbsSteps, undefined, 0];
     },
     skip: async (durationMs) => {
       site.wallOffsetMs += durationMs;
@@ -92,3 +94,21 @@ function createLab(site: Site): Lab {
   };
   return lab;
 }
+
+const createControls = (site: Site): Controls => ({
+  partition: (...groups) => {
+    const [group = [], rest = []] = groups.map((places) => places.map(({ address }) => address));
+    site.note(() => `! cut off ${groups.map((places) => places.map(({ name }) => name).join(', ')).join(' from ')}`);
+    site.disturbedMs = site.clock.nowMs();
+    site.world.network.partition(group, rest);
+  },
+  setClockSkew: (box, skewMs) => {
+    site.note(() => `! the clock of ${box.name} is off by ${skewMs / 1000} s`);
+    (box as SimBox).skewMs = skewMs;
+  },
+  destroyArchive: (url) => {
+    site.note(() => `! ${url} is lost for good`);
+    site.buckets.destroy(url);
+  },
+  memberStarts: ({ address }) => site.openings.get(`${address}:2379`) ?? 0,
+});

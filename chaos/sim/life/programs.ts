@@ -8,7 +8,7 @@ import { restoreSettings } from '../../../config/snapshot-options.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import { kubeconfig } from '../../../kube-client/kubeconfig-writer.ts';
 import { issueClient } from '../../../pki/certificate.ts';
-import { pruneReport } from '../../../server/archive/deletions.ts';
+import { pruneReport, removeReport } from '../../../server/archive/deletions.ts';
 import { withArchive } from '../../../server/archive/open.ts';
 import { verifyReport } from '../../../server/archive/reports.ts';
 import { restoreReport } from '../../../server/archive/restore.ts';
@@ -22,6 +22,7 @@ import { recoverMaster } from '../../../server/master/recovery/recover.ts';
 import { restoreMasterSnapshot } from '../../../server/master/recovery/restore-snapshot.ts';
 import { resumeMaster } from '../../../server/master/recovery/resume.ts';
 import { recordIssued, revoke } from '../../../server/master/revocation/commands.ts';
+import { archiveIn } from '../../../server/master/settings/archive.ts';
 import { requireClusterName, rotateSecrets, setSettings } from '../../../server/master/settings/commands.ts';
 import { upgrade } from '../../../server/master/settings/upgrade/command.ts';
 import { adminAccess } from '../../../server/master/state/admin-api.ts';
@@ -29,6 +30,7 @@ import { type MasterMachine, requireRecord, storeAccess } from '../../../server/
 import { masterLeaves } from '../../../server/master/state/keys/credentials.ts';
 import { assertCanSign, readPair } from '../../../server/master/state/keys/leaves.ts';
 import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
+import { readCopy } from '../../../server/master/state/settings/copy.ts';
 import { onStore } from '../../../server/master/state/store-client.ts';
 import { findProblems } from '../../../server/master/status/diagnose.ts';
 import { observeCluster } from '../../../server/master/status/gather.ts';
@@ -113,6 +115,10 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
         invoked.machine,
       ),
     ),
+  'backup remove': (invoked) =>
+    report(invoked, (archive) =>
+      removeReport(archive, { ...FOR_REAL, timeline: Number(invoked.flag('timeline')) }, invoked.machine),
+    ),
   'backup restore': (invoked) => {
     const { machine, flag } = invoked;
     const to = {
@@ -138,9 +144,13 @@ function configure({ machine, first, say }: Invoked): Promise<void> {
 }
 
 async function report(
-  { machine, settings }: Invoked,
+  { machine, settings, say }: Invoked,
   work: (archive: Archive) => ReturnType<typeof verifyReport>,
 ): Promise<void> {
-  const { lines, isFailure } = await withArchive(requiredArchive(settings), work, machine);
+  const archive = settings.has('backup-url')
+    ? requiredArchive(settings)
+    : archiveIn(readCopy(machine)?.settings?.values ?? {});
+  const { lines, isFailure } = await withArchive(archive, work, machine);
+  lines.forEach(say);
   if (isFailure) throw createFailure(lines.join(' '));
 }

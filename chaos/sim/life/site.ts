@@ -1,6 +1,5 @@
 /** What the machines of a simulated life share, and the calls between them. */
 
-import { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -9,6 +8,7 @@ import type { Access } from '../../../kube-client/access.ts';
 import { type HttpRequest, type HttpResponse, NoResponse } from '../../../kube-client/connections.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
 import type { World } from '../world.ts';
+import { Buckets } from './buckets.ts';
 import type { Process } from './process.ts';
 import { type TlsSide, Verifier } from './tls.ts';
 
@@ -40,8 +40,9 @@ export class Site {
   readonly verifier: Verifier;
   /** By `address:port`. */
   readonly listeners = new Map<string, Listener>();
-  readonly objects = new MemoryStore();
-  readonly archiveFaults = { failed: 0, lost: 0, outage: 0 };
+  /** How often each `address:port` was opened. */
+  readonly openings = new Map<string, number>();
+  readonly buckets: Buckets;
   /** The only CAs that another store of the API servers accepts, while nobody renews its files. */
   otherStoreCa: string | undefined;
   disturbsSteps = false;
@@ -59,6 +60,7 @@ export class Site {
       after: (delayMs, fire) => clock.after(delayMs, fire),
       turn: () => clock.turn(),
     };
+    this.buckets = new Buckets(world, this.prng);
     this.verifier = new Verifier(this.clock);
   }
 
@@ -71,6 +73,7 @@ export class Site {
   listen(address: string, listener: Listener): () => void {
     const close = (): void => void (this.listeners.get(address) === listener && this.listeners.delete(address));
     this.listeners.set(address, listener);
+    this.openings.set(address, (this.openings.get(address) ?? 0) + 1);
     listener.process.onExit(close);
     return close;
   }

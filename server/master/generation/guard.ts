@@ -171,8 +171,9 @@ export class GenerationGuard {
     const isListed = archived?.get(timeline)?.some(({ id, number }) => id === own.id && number >= own.number);
     if (isListed === false && timeline !== NO_TIMELINE && own.number > 1) await scout.archive(own, timeline);
     // A conflict ends when its timeline is removed, so one without a timeline is not reported.
-    const writing = later.filter((other) => !archived?.get(NO_TIMELINE)?.includes(other));
-    if (this.#hasLeader) for (const generation of writing) await postNotice(this.#member.kv, { generation });
+    for (const [number, generations] of this.#hasLeader ? (archived ?? []) : [])
+      for (const generation of generations.filter((other) => number !== NO_TIMELINE && later.includes(other)))
+        await postNotice(this.#member.kv, { generation, timeline: number });
   }
 
   /** A generation that the previous look at the archive did not find is new. Only a failed look needs two clocks. */

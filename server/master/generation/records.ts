@@ -23,6 +23,8 @@ export interface Notice {
   readonly generation: Generation;
   /** The client URL of one of its masters. Absent if it is known from the archive or from a master's record. */
   readonly url?: string | undefined;
+  /** Its timeline, if it is known from the archive. */
+  readonly timeline?: number | undefined;
   /** Its age by its own clock. Set only by that generation itself. */
   readonly ageMs?: number | undefined;
 }

@@ -71,6 +71,11 @@ function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): Rem
   };
 }
 
+const remedyForTimeline = (timeline: number): Remedy => ({
+  actions: ['stop-other-generation', 'remove-timeline'],
+  remedy: `decide which one is the real cluster, and stop all masters of the other; only if that is the later one and its backup may be deleted, as after a trial, run keelson backup remove --timeline ${timeline}; otherwise see docs/backup/generations.md`,
+});
+
 const remedyForSeceded = (name: string, { leader }: Observation): Remedy =>
   leader === null
     ? { remedy: 'decide which one is the real cluster, and stop all members of the other (docs/backup/generations.md)' }
@@ -90,10 +95,11 @@ function* diagnoseStore(cluster: Observation): Iterable<Problem> {
           'if it was removed, or the cluster was restored or recovered on purpose, stop it, move its data away and join again; after a mistaken recovery, keep its data, stop the recovered master, and run keelson cluster resume',
       }),
     };
-  for (const { url, ...other } of cluster.otherGenerations ?? [])
+  for (const { url, timeline, ...other } of cluster.otherGenerations ?? [])
     yield problemOf(
       'two-generations',
       `this cluster is generation ${cluster.generation}, and ${describeGeneration(other)} ${url === undefined ? 'claims to replace it' : `accepts writes too, at ${url}`}`,
+      timeline === undefined ? undefined : remedyForTimeline(timeline),
     );
   if (leader === null)
     yield problemOf(

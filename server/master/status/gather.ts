@@ -242,7 +242,10 @@ async function readGenerations(kv: KvClient, call: CallOptions): Promise<Partial
   // Of the notices about one generation, the last counts.
   const sorted = notices.toSorted((a, b) => Number(a.url !== undefined) - Number(b.url !== undefined));
   const others = new Map(
-    sorted.map(({ generation: { id, number, startedMs }, url }) => [id, { number, startedMs, url }]),
+    sorted.map(({ generation: { id, number, startedMs }, url, timeline }) => [
+      id,
+      { number, startedMs, url, timeline },
+    ]),
   );
   return { generation: generation.number, ...(others.size > 0 && { otherGenerations: [...others.values()] }) };
 }

@@ -55,6 +55,8 @@ export interface Observation {
 }
 
 export interface OtherGeneration {
+  /** Its timeline, if it is known only from the archive. */
+  readonly timeline?: number | undefined;
   readonly number: number;
   /** When it began, by its own clock; 0 for the first. */
   readonly startedMs: number;

@@ -23,7 +23,7 @@ export const PROBLEMS = {
     alert: 'KeelsonTwoGenerations',
     actions: ['stop-other-generation'],
     remedy:
-      'decide which one is the real cluster, stop all masters of the other, and move their data away; remove the timeline of a trial with keelson backup remove; if you abandon a later generation that served clients, stop the remaining masters and run keelson cluster resume on each (docs/backup/generations.md)',
+      'decide which one is the real cluster, stop all masters of the other, and move their data away; if you abandon a later generation that served clients, also resume the remaining masters (docs/backup/generations.md)',
   },
   'member-leaderless': { alert: 'EtcdNoLeader', remedy: 'check the peer port in both directions, and read its log' },
   'peer-disconnected': {
