@@ -12,6 +12,7 @@ import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
 import { configCommand } from './commands/config.ts';
 import { consoleCommand } from './commands/console.ts';
+import { controllersCommand } from './commands/controllers.ts';
 import { downCommand } from './commands/down.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { forkCommand } from './commands/fork.ts';
@@ -73,6 +74,7 @@ Examples:
     undeleteCommand(exit),
     revertCommand(exit),
     clusterCommand(),
+    controllersCommand(),
     takeoverCommand(),
     configCommand(exit),
     upgradeCommand(exit),

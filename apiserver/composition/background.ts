@@ -5,6 +5,7 @@ import type { ApiClient } from '../controller-api/api-client.ts';
 import { BOOTSTRAP } from '../controller-runner/identities.ts';
 import { Leadership, leaderKey, type Presence } from '../controller-runner/leadership.ts';
 import { fenceAccess } from '../controller-runner/local-client.ts';
+import { OperatorPause, type PauseState } from '../controller-runner/operator-pause.ts';
 import { type Pause, Pauses } from '../controller-runner/pauses.ts';
 import { ControllerHost } from '../controller-runner/process/host.ts';
 import { createControllersReport, createPausesReport } from '../controller-runner/report.ts';
@@ -86,7 +87,8 @@ export function startBackground(
   });
   const pauses = new Pauses(settings.controllers, settings.logger);
   const paused = (): readonly Pause[] => (leadership.isLeader ? pauses.current : []);
-  exportControllers(parts.metrics, { leadership, host });
+  const operatorPause = new OperatorPause(clock);
+  exportControllers(parts.metrics, { leadership, host, operatorPause });
   const serving = crdServing(services, aggregation.objects);
   const ownService = kubernetesService(parts, port);
   const stops: (() => Promise<void>)[] = [];
@@ -127,8 +129,13 @@ export function startBackground(
     if (signal.aborted) return async () => undefined;
     void service();
     const access = fenceAccess(parts, fence);
-    const controllers = controllersOf(settings, access, { ...pools, aggregation, host });
-    return startControllers([...controllers, controllerOf(pauses.record, access.services)]);
+    const run = (pause: PauseState): Promise<() => Promise<void>> =>
+      startControllers([
+        ...controllersOf(settings, { ...access, ...pause }, { ...pools, aggregation, host }),
+        controllerOf(pauses.record, access.services),
+      ]);
+    // Only masters pause, and the user of another store may lack the permission for that key.
+    return settings.hasOwnMember ? operatorPause.lead(fence, run) : run({ isPaused: false });
   };
   // Start as much as possible concurrently.
   const start = async (): Promise<void> => {

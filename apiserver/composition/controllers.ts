@@ -5,6 +5,7 @@ import type { NodePorts } from '../allocation/node-ports.ts';
 import type { Controller } from '../controller-runner/controller.ts';
 import { API_SERVER, identityOf } from '../controller-runner/identities.ts';
 import type { Access } from '../controller-runner/local-client.ts';
+import { type PauseState, runnable } from '../controller-runner/operator-pause.ts';
 import type { ControllerHost } from '../controller-runner/process/host.ts';
 import { controllerOf, servicesOf } from '../controller-runner/runner.ts';
 import { extensionController, standIn } from '../controller-runner/stand-in.ts';
@@ -31,7 +32,7 @@ export interface ServicePools {
 /** Returns the controllers of the API server that leads. */
 export function controllersOf(
   { controllers, rootCaPem, isRootCaFallback, extension }: ServerSettings,
-  { services, client }: Access,
+  { services, client, isPaused }: Access & PauseState,
   {
     aggregation,
     host,
@@ -55,9 +56,11 @@ export function controllersOf(
     standIn(services, controllerOf(storageMigration(servicesOf(MIGRATOR, services)), services)),
     ...(host === undefined ? [controllerOf(roleAggregation, services)] : []),
   ];
-  const added =
-    host === undefined
-      ? (extension?.controllers(client) ?? []).map((one) => extensionController(one, services))
-      : [{ name: 'process', start: async () => host.lead({ services, client }) }];
-  return [...always, ...switchable.filter(({ name }) => controllers.includes(name)), ...added];
+  const local = [...always, ...switchable.filter(({ name }) => controllers.includes(name))];
+  if (host !== undefined) {
+    const start = async () => host.lead({ services, client, isPaused });
+    return [...runnable(local, { isPaused }), { name: 'process', start }];
+  }
+  const added = (extension?.controllers(client) ?? []).map((one) => extensionController(one, services));
+  return runnable([...local, ...added], { isPaused });
 }

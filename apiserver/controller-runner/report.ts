@@ -5,6 +5,7 @@ import { pagesUnder } from '../store/pages.ts';
 import { rangeOf } from '../store/range-request.ts';
 import type { Report } from '../store/server-report.ts';
 import { type Candidate, leaderKey, parseLeader } from './leadership.ts';
+import { readPause } from './operator-pause.ts';
 import type { Pause } from './pauses.ts';
 
 const REPORTS = '/keelson-controllers/';
@@ -47,6 +48,8 @@ export async function readControllers(
 ): Promise<{
   readonly leader: Candidate | undefined;
   readonly pauses: readonly Pause[];
+  /** Whether the operator has paused them. */
+  readonly isPaused: boolean;
   readonly reports: readonly ControllersReport[];
 }> {
   const [held] = (await kv.range(rangeOf({ key: leaderKey(storePrefix) }), call)).kvs;
@@ -56,5 +59,5 @@ export async function readControllers(
   const leader = held && parseLeader(decodeKeyValue(held).value);
   const paused = leader && (await kv.range(rangeOf({ key: PAUSES + leader.identity }), call)).kvs[0];
   const pauses = paused === undefined ? [] : (JSON.parse(utf8Text(decodeKeyValue(paused).value)) as Pause[]);
-  return { leader, pauses, reports };
+  return { leader, pauses, reports, isPaused: await readPause(kv, call) };
 }

@@ -19,6 +19,16 @@ export const MASTER_SETTINGS = settingsSection(
       min: 1,
       help: 'the timeline that --restore uses, if several have the point',
     }),
+    'pause-controllers': machine({
+      type: 'switch',
+      help: 'at the first start after a restore, pause the controllers until keelson controllers resume',
+      modes: ['master'],
+    }),
+    'give-up-lost-keys': machine({
+      type: 'switch',
+      help: 'at the first start after a restore, delete the objects whose key is unavailable, and replace a lost KMS with a local key',
+      modes: ['master'],
+    }),
     adopt: machine({
       type: 'directory',
       help: 'replace the kubeadm master whose files are in this directory, such as /etc/kubernetes',

@@ -22,7 +22,9 @@ type Rows = Partial<Record<CommandName, readonly [args: string, error?: RegExp]>
 const WHILE_RUNNING: Rows = {
   'config set': [`${ARCHIVE.replaceAll('--', '')} authentication-token-webhook-config-file=webhook`],
   'config unset': ['authentication-token-webhook-config-file'],
+  'backup forget': [''],
   'backup now': [''],
+  'controllers resume': [''],
   'backup prune': [ARCHIVE],
   'backup repair': [ARCHIVE],
   'backup remove': [`${ARCHIVE} --timeline=1`, /timeline/],

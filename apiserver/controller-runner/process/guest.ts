@@ -7,6 +7,7 @@ import { readJson, writeJson } from '../../scheme/exact-json.ts';
 import { DEFAULT_FEATURES, type Features } from '../../scheme/features.ts';
 import type { Controller } from '../controller.ts';
 import type { ResourceName } from '../object-calls.ts';
+import { type PauseState, runnable } from '../operator-pause.ts';
 import { QueueMetrics } from '../queue-metrics.ts';
 import { startControllers, untilDone } from '../run.ts';
 import { SharedCaches } from '../shared-cache.ts';
@@ -125,7 +126,7 @@ class Guest {
       case 'precautions':
         return void this.#guard.apply(message);
       case 'lead':
-        return void this.#lead();
+        return void this.#lead(message);
       case 'resign':
         return void this.#resign().then(() => this.#send({ type: 'resigned' }));
       case 'metrics':
@@ -156,7 +157,7 @@ class Guest {
     return this.#extension.controllers(client).map((one) => extensionController(one, this.#services));
   }
 
-  #lead(): void {
+  #lead(pause: PauseState): void {
     const standby = this.#standby;
     this.#standby = undefined;
     this.#isLeading = true;
@@ -170,7 +171,7 @@ class Guest {
       const start = async (): Promise<void> => {
         const controllers = prepared ?? this.#controllers(client);
         prepared = undefined;
-        stop = await startControllers(controllers);
+        stop = await startControllers(runnable(controllers, pause));
       };
       starting = untilDone(start, { clock, signal, onFailure: (error) => onError('starting the controllers', error) });
     });

@@ -1,6 +1,7 @@
 import type { Logger } from '../../../io/interfaces.ts';
 import { every, sleep } from '../../../io/timers.ts';
 import type { Access } from '../local-client.ts';
+import type { PauseState } from '../operator-pause.ts';
 import type { QueueSamples } from '../queue-metrics.ts';
 import type { ControllerFailures } from '../report.ts';
 import type { FeedServices } from './feeds.ts';
@@ -33,7 +34,7 @@ export class ControllerHost {
   readonly #closing = new AbortController();
   readonly #stopChecks: () => void;
   #session: Session | undefined;
-  #leading: Access | undefined;
+  #leading: (Access & PauseState) | undefined;
   #failuresInRow = 0;
   #history: Omit<ControllerFailures, 'isFailing' | 'skipped'> | undefined;
 
@@ -64,7 +65,7 @@ export class ControllerHost {
   }
 
   /** Starts the controllers without waiting for them, and returns a function that stops them. */
-  lead(access: Access): () => Promise<void> {
+  lead(access: Access & PauseState): () => Promise<void> {
     this.#leading = access;
     this.#session?.lead(access);
     return async () => {

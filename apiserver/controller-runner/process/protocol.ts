@@ -33,7 +33,8 @@ export type HostMessage =
   | { readonly type: 'kind'; readonly resource: ResourceName; readonly kind: KindFacts | undefined }
   /** Follows the initial kinds. */
   | { readonly type: 'start'; readonly features: Features; readonly credentials: Omit<Credentials, 'issueLegacyToken'> }
-  | { readonly type: 'lead' | 'resign' | 'metrics' }
+  | { readonly type: 'lead'; readonly isPaused: boolean }
+  | { readonly type: 'resign' | 'metrics' }
   | { readonly type: 'answer'; readonly id: number; readonly value?: unknown; readonly failure?: Failure }
   | ({ readonly type: 'precautions' } & Precautions)
   | FeedMessage;

@@ -1,5 +1,6 @@
 import { readJson } from '../../scheme/exact-json.ts';
 import type { Access } from '../local-client.ts';
+import type { PauseState } from '../operator-pause.ts';
 import type { QueueSamples } from '../queue-metrics.ts';
 import { type FeedServices, Feeds } from './feeds.ts';
 import { hostCalls } from './host-calls.ts';
@@ -77,10 +78,10 @@ export class Session {
     return this.#respondedMs - this.#startedMs > GUEST_LIMITS.stableMs;
   }
 
-  lead(access: Access): void {
+  lead(access: Access & PauseState): void {
     this.#calls = hostCalls(access, this.#feeds);
     this.#events = access.services.events;
-    this.#outbox.send({ type: 'lead' });
+    this.#outbox.send({ type: 'lead', isPaused: access.isPaused });
   }
 
   /** Resolves when the controllers have finished their work in progress, or their process has been terminated. */

@@ -1,3 +1,5 @@
+import { PAUSE_KEY } from '../../../apiserver/controller-runner/names.ts';
+
 /**
  * What a restore, a recovery or a resume does with a record.
  * - `point`: it stays as the restored point has it.
@@ -44,6 +46,10 @@ export const RECORDS = {
   proof: record('backup/proof', 'point'),
   base: record('backup/base', 'dropped'),
   health: record('health/', 'dropped'),
+  kms: record('kms/', 'dropped'),
+  controllersPause: { key: PAUSE_KEY, onRestore: 'point' },
+  // It exists only while a plan is being written.
+  pointRevision: record('point-revision', 'merged'),
   adoption: { key: '/keelson/adoption/step', onRestore: 'detached' },
   adoptionReports: { key: '/keelson/adoption/masters/', onRestore: 'detached' },
 } as const;
