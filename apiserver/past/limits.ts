@@ -36,6 +36,15 @@ export const PAST_LIMITS = {
   /** Generated objects that one line of consequences names. The others are counted. */
   listedNames: 20,
 
+  /** The forecast of a restore: its time for each pass over the point, and for all later histories together. */
+  pointMs: 10_000,
+  laterMs: 30_000,
+  /** The differences of one history in memory. What exceeds one of these three limits is reported as unknown. */
+  laterBytes: 256 * MIB,
+  /** Objects that it names for one effect, and the length of each one's detail. The other objects are counted. */
+  affectedObjects: 10_000,
+  detailLength: 512,
+
   /** Deletions in the period of a selection. More are rejected. */
   selectedDeletions: 100_000,
   /** Objects in one undelete, and their stored size. More is rejected before anything is written. */

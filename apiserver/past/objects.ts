@@ -52,17 +52,20 @@ export const isKind = ({ definition }: Pick<Located, 'definition'>, ...kinds: re
 /** Events expire, and only describe other objects. */
 export const expires = ({ strategy }: ResourceDefinition): boolean => strategy.ttlSeconds !== undefined;
 
+type Decrypter = Pick<ObjectStore, 'prefix' | 'reveal'>;
+type States = Pick<Past, 'now' | 'states'>;
+
 /** Finds and decodes the objects in past values, including those of CRDs that no longer exist. */
 export class PastObjects {
   readonly namespaces: ResourceDefinition;
   readonly #crds: ResourceDefinition;
-  readonly #store: ObjectStore;
+  readonly #store: Decrypter;
   readonly #catalog: Catalog;
   readonly #clock: Clock;
-  readonly #past: Past;
+  readonly #past: States;
   readonly #namespaceUids = new Map<string, Promise<string | undefined>>();
 
-  constructor(parts: { readonly store: ObjectStore; readonly catalog: Catalog; readonly clock: Clock }, past: Past) {
+  constructor(parts: { readonly store: Decrypter; readonly catalog: Catalog; readonly clock: Clock }, past: States) {
     const namespaces = builtIn(parts.catalog, '', 'v1', 'namespaces');
     const crds = builtIn(parts.catalog, 'apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
     if (namespaces === undefined || crds === undefined) throw internalError('namespaces or CRDs are not served');
@@ -96,7 +99,7 @@ export class PastObjects {
   /** Returns a resource by its present definition, or else by its last CRD. Errors: ApiError 404. */
   async resource({ group, resource }: GroupResource): Promise<ResourceDefinition> {
     const [served] = this.#catalog.versionsOf(group, resource).filter(({ stored }) => stored);
-    const known = served?.builtIn ? this.#builtIns().find((one) => one.storagePath === served.storagePath) : served;
+    const known = served?.builtIn ? this.builtIns().find((one) => one.storagePath === served.storagePath) : served;
     if (known !== undefined) return known;
     if (group.includes('.')) {
       for await (const { value } of this.#past.states(this.locate(this.#crds, '', `${resource}.${group}`).key)) {
@@ -109,7 +112,7 @@ export class PastObjects {
 
   /** Returns the resources that existed at any of the points, without Events. */
   async resources(...points: readonly Point[]): Promise<readonly ResourceDefinition[]> {
-    const found = new Map(this.#builtIns().map((definition) => [definition.storagePath, definition]));
+    const found = new Map(this.builtIns().map((definition) => [definition.storagePath, definition]));
     for (const point of points) {
       for await (const [{ name }, value] of this.list(this.#crds, '', point)) {
         const [plural, ...group] = name.split('.');
@@ -210,7 +213,8 @@ export class PastObjects {
     await this.#clock.turn();
   }
 
-  #builtIns(): readonly ResourceDefinition[] {
+  /** Returns the storage versions of the built-in resources. */
+  builtIns(): readonly ResourceDefinition[] {
     return this.#catalog
       .all()
       .filter((one) => one.builtIn && one.stored && storedApiVersion(one) === apiVersionOf(one));

@@ -117,7 +117,7 @@ async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
     `Restored into ${dataDir}: revision ${summary.revision}.`,
     'Start it, and join the other masters with empty directories:',
     `  keelson server --init --data-dir ${dataDir}`,
-    'If a service will run it, add --exit-when-ready.',
+    'To act on the plan first, add --pause-controllers. If a service will run it, add --exit-when-ready.',
   ];
   return { summary, lines };
 }

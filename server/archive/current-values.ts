@@ -1,7 +1,9 @@
+import type { KeyRange } from '../../apiserver/past/span.ts';
 import { forEachRow } from '../../member/start/restore-machine.ts';
 import { decodeKeyValue, type KeyValue } from '../../proto/gen/etcd.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
+import { keysIn } from './sorted-keys.ts';
 
 /** The number of values that are in memory at a time. */
 const BATCH_VALUES = 32;
@@ -14,6 +16,8 @@ export interface BackendValues {
   readonly storeRevision: number;
   /** Yields the keys with a prefix in the order of their last writes. Errors: DiskError. */
   under(prefix: string): AsyncIterable<KeyValue>;
+  /** Yields the keys of a range in key order, without visiting the others. Errors: DiskError. */
+  range(range: KeyRange): AsyncIterable<KeyValue>;
 }
 
 /** Finds the current row of each key. Keys are kept in memory, values are not. Errors: DiskError. */
@@ -32,17 +36,24 @@ export async function indexValues(backend: Backend): Promise<BackendValues> {
   });
   const read = async (batch: readonly Uint8Array[]): Promise<readonly KeyValue[]> =>
     (await backend.getMany('revision', batch)).flatMap((value) => (value === undefined ? [] : [decodeKeyValue(value)]));
+  async function* valuesOf(keys: Iterable<string>, prefix = ''): AsyncIterable<KeyValue> {
+    const batch: Uint8Array[] = [];
+    for (const key of keys) {
+      const row = key.startsWith(prefix) ? rows.get(key) : undefined;
+      if (row !== undefined) batch.push(Buffer.from(row, 'latin1'));
+      if (batch.length === BATCH_VALUES) yield* await read(batch.splice(0));
+    }
+    if (batch.length > 0) yield* await read(batch);
+  }
+  let sorted: readonly string[] | undefined;
   return {
     keys: rows.size,
     revision,
     storeRevision,
-    async *under(prefix) {
-      const batch: Uint8Array[] = [];
-      for (const [key, row] of rows) {
-        if (key.startsWith(prefix)) batch.push(Buffer.from(row, 'latin1'));
-        if (batch.length === BATCH_VALUES) yield* await read(batch.splice(0));
-      }
-      if (batch.length > 0) yield* await read(batch);
+    under: (prefix) => valuesOf(rows.keys(), prefix),
+    range(range) {
+      sorted ??= [...rows.keys()].sort();
+      return valuesOf(keysIn(sorted, range));
     },
   };
 }

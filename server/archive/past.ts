@@ -1,4 +1,4 @@
-import type { ArchivedSpan, Change, KeyRange, PastArchive, Span } from '../../apiserver/past/span.ts';
+import type { ArchivedSpan, Change, PastArchive, Span } from '../../apiserver/past/span.ts';
 import { valueBuffer } from '../../apiserver/store/object-store.ts';
 import { RevisionTimes } from '../../apiserver/store/revision-times.ts';
 import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
@@ -14,6 +14,7 @@ import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { openArchive } from './open.ts';
+import { keysIn } from './sorted-keys.ts';
 
 /** A base and the log after it are held in memory. A larger span is rejected. */
 const MAX_SPAN_BYTES = 1024 * 1024 * 1024;
@@ -152,8 +153,6 @@ function spanOf(
   { from, to }: Pick<Span, 'from' | 'to'>,
 ): Span {
   const sorted = [...byKey.keys()].sort();
-  const keysIn = ({ key, rangeEnd }: KeyRange): readonly string[] =>
-    rangeEnd === '' ? [key] : sorted.slice(countBelow(sorted, key), countBelow(sorted, rangeEnd));
   return {
     source: 'archive',
     from,
@@ -161,7 +160,7 @@ function spanOf(
     timeOf: (revision) => times.timeOf(revision),
     revisionAt: (timeMs) => times.revisionAt(timeMs),
     async *read(range, revision) {
-      for (const key of keysIn(range)) {
+      for (const key of keysIn(sorted, range)) {
         const found = byKey.get(key)?.findLast((change) => change.revision <= revision);
         if (found?.value !== undefined) yield { key, revision: found.revision, value: found.value };
       }
@@ -169,18 +168,8 @@ function spanOf(
     async *changes(range, options) {
       const isWanted = ({ revision, value }: Change): boolean =>
         revision > from && (options?.deletionsOnly !== true || value === undefined);
-      const changes = keysIn(range).flatMap((key) => byKey.get(key)?.filter(isWanted) ?? []);
+      const changes = keysIn(sorted, range).flatMap((key) => byKey.get(key)?.filter(isWanted) ?? []);
       yield* changes.sort((a, b) => a.revision - b.revision);
     },
   };
-}
-
-function countBelow(sorted: readonly string[], key: string): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] ?? '') < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -10,6 +10,7 @@ import { fromAnyBase, type Restored, raisedRevision, restoreInto } from '../../b
 import { started } from '../../backup/read/row-state.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
 import { counted } from '../../base/counted.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
@@ -21,9 +22,13 @@ import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { formedStore } from '../../storage/snapshots/backend-forms.ts';
 import type { Host } from '../host/host.ts';
+import { describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
+import { describePlan, type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
+import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
 import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
+import { indexValues } from './current-values.ts';
 import { progressOf, whileWaiting } from './progress.ts';
 import { pointData, type Report } from './reports.ts';
 import { restoreConfig } from './snapshot-restore.ts';
@@ -34,8 +39,13 @@ export const LACKS_KEYS =
 /** Fills a backend with the restored state. */
 type Fill = (backend: Backend) => Promise<Restored>;
 
+interface RestoreRequest extends BackupRestoreSettings {
+  /** Called when the data is loaded, before it takes effect. */
+  readonly onLoaded?: () => Promise<unknown>;
+}
+
 /** Runs `keelson backup restore`. A failure leaves no data behind. Errors: ArchiveError, UsageError, DiskError. */
-export async function restoreReport(archive: Archive, settings: BackupRestoreSettings, host: Host): Promise<Report> {
+export async function restoreReport(archive: Archive, settings: RestoreRequest, host: Host): Promise<Report> {
   const { warn } = host;
   const { target, snapshotFile } = settings;
   const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline), host);
@@ -50,10 +60,13 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
   const checked = snapshotFile === undefined ? started(checkSource(archive, { ...settings, layout }, host)) : undefined;
   if (settings.startsMaster === true) await checked;
   for (const warning of plan.warnings) warn(warning);
+  const left = await findLastDeparture(archive);
+  if (left !== undefined) warn(describeDeparture(left));
   // A fixed increase would put a master's revisions ahead of the clock. Its first start raises them again.
   const ofMaster =
     settings.startsMaster === true ? undefined : firstRevision(plan.highestRevision, host.clock.wallMs());
   const raiseTo = isMaster ? ofMaster : raisedRevision(plan, member.bumpRevision);
+  let start: PlanSummary | undefined;
   const attempt = (base: Base): Promise<Restored> => {
     const fill: Fill = async (backend) => {
       const options = {
@@ -65,6 +78,9 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
       };
       const restored = await restoreInto(plan, base, options);
       await checked;
+      if (isMaster && settings.startsMaster !== true)
+        start = await previewStart(backend, restored, { host, archive, timeline, files });
+      await settings.onLoaded?.();
       // Before the data takes effect, so that no server starts on it and creates another CA.
       if (certDir !== undefined) await writeCertificates(files, certDir, host.disk);
       return restored;
@@ -79,8 +95,18 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
   const revision = raiseTo ?? point.revision;
   const place = snapshotFile === undefined ? { dataDir: member.dataDir } : { snapshotFile };
   return {
-    data: { timeline: timeline.number, ...pointData(point), newRevision: revision, keys, leases, ...place, certDir },
+    data: {
+      timeline: timeline.number,
+      ...pointData(point),
+      newRevision: revision,
+      keys,
+      leases,
+      ...place,
+      certDir,
+      ...(start && { plan: start }),
+    },
     lines: [
+      ...(start === undefined ? [] : describePlan(start)),
       ...(target.type === 'time' ? [`The requested time is ${new Date(target.timeMs).toISOString()}.`] : []),
       `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
       ...(settings.startsMaster === true
@@ -92,6 +118,21 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
         : []),
     ],
   };
+}
+
+/** Returns the plan that the master's first start will follow. That start makes its own, so a failure only warns. */
+async function previewStart(
+  backend: Backend,
+  { point: { revision } }: Restored,
+  source: Omit<Parameters<typeof planForArchive>[1], 'scratch'>,
+): Promise<PlanSummary | undefined> {
+  try {
+    const store = { ...(await indexValues(backend)), revision };
+    const plan = await source.host.withScratch((scratch) => planForArchive(store, { ...source, scratch }));
+    return plan && summarizePlan(plan);
+  } catch (error) {
+    return void source.host.warn(`cannot show the plan of the first start: ${messageOf(error)}`);
+  }
 }
 
 /** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */

@@ -152,7 +152,8 @@ test('an archive of release 0.2.0, which has keys but no settings, gets the defa
   const timeline = await archive.claim({ number: 1, cluster: 'c', createdMs: 0, parent: 0 });
   const files = new Map(Object.entries(FOUNDING).map(([name, text]) => [`master/${name}`, utf8Bytes(text)]));
   const planner = { archive, timeline, files, host: nodeHost, scratch: folder.path };
-  const plan = await planForArchive({ revision: 1, storeRevision: 1, under: async function* () {} }, planner);
+  const none = async function* () {};
+  const plan = await planForArchive({ revision: 1, storeRevision: 1, under: none, range: none }, planner);
   assert.equal(await findSettingsFault(plan ?? assert.fail(), planner), undefined);
   assert.deepEqual(readdirSync(folder.path), [], 'the files of an interrupted plan are gone too');
 });

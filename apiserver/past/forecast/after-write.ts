@@ -222,19 +222,34 @@ async function node(model: Model, { name, object: old }: Known<Node>, next: Node
   );
   const isRelabelled = !sameJson(old.metadata.labels, next.metadata.labels);
   if (taints.length === 0 && !isRelabelled) return [];
-  const isEvicted = ({ spec: { tolerations = [] } }: Pod): boolean =>
-    !taints.every((taint) =>
-      tolerations.some(
-        ({ key, operator, value = '', effect, tolerationSeconds }) =>
-          tolerationSeconds === undefined &&
-          (!effect || effect === taint.effect) &&
-          (!key || key === taint.key) &&
-          (operator === 'Exists' || value === (taint.value ?? '')),
-      ),
-    );
   const pods = (await model.all<Pod>('Pod', '')).filter(({ object }) => object.spec.nodeName === name);
   return candidates(
-    pods.filter(({ object }) => isEvicted(object) || (isRelabelled && controllerOf(object)?.kind === 'DaemonSet')),
+    pods.filter(
+      ({ object }) => isEvicted(object, taints) || (isRelabelled && controllerOf(object)?.kind === 'DaemonSet'),
+    ),
+  );
+}
+
+const isEvicted = ({ spec: { tolerations = [] } }: Pod, taints: NonNullable<Node['spec']['taints']>): boolean =>
+  !taints.every((taint) =>
+    tolerations.some(
+      ({ key, operator, value = '', effect, tolerationSeconds }) =>
+        tolerationSeconds === undefined &&
+        (!effect || effect === taint.effect) &&
+        (!key || key === taint.key) &&
+        (operator === 'Exists' || value === (taint.value ?? '')),
+    ),
+  );
+
+/** Reports whether controllers delete a Pod because its node is missing or tainted. Errors: ApiError. */
+export async function isEvictedFromNode(model: Model, pod: Pod): Promise<boolean> {
+  if (!pod.spec.nodeName) return false;
+  const known = await model.find({ kind: 'Node', name: pod.spec.nodeName }, '');
+  if (known === undefined || model.gone.has(known)) return true;
+  const taints = versionsOf(known as Known<Partial<Node>>).flatMap(({ spec }) => spec?.taints ?? []);
+  return isEvicted(
+    pod,
+    taints.filter(({ effect }) => effect === 'NoExecute'),
   );
 }
 

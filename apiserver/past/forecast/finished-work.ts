@@ -10,6 +10,13 @@ import { beforeDeletion } from '../undelete/restore-point.ts';
 export const endOfJob = ({ status: { conditions = [] } }: Job): string | undefined =>
   conditions.find(({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True')?.type;
 
+/** Reports whether a Job has finished, or has completed more Pods, since an earlier state. */
+export const hasProgressed = (old: Job, later: Job): boolean =>
+  endOfJob(later) !== undefined || (later.status.succeeded ?? 0) > (old.status.succeeded ?? 0);
+
+/** Reports whether a Pod runs to completion, and has not ended yet. */
+export const runsOnce = (pod: Pod): boolean => !hasEnded(pod) && pod.spec.restartPolicy !== 'Always';
+
 /** Returns a deleted object as it was before its last deletion began, which itself ends Pods. Errors: ApiError. */
 export async function lastStateOf(
   query: PastQuery,
@@ -38,12 +45,9 @@ export async function finishedSince(
   if (isKind(place, 'Job') && endOfJob(restored as Job) === undefined) {
     const last = (await lastStateOf(query, place, restored)) as Job | undefined;
     if (last === undefined) return restored;
-    return endOfJob(last) || (last.status.succeeded ?? 0) > ((restored as Job).status.succeeded ?? 0)
-      ? last
-      : undefined;
+    return hasProgressed(restored as Job, last) ? last : undefined;
   }
-  if (!isKind(place, 'Pod') || hasEnded(restored as Pod) || (restored as Pod).spec.restartPolicy === 'Always')
-    return undefined;
+  if (!isKind(place, 'Pod') || !runsOnce(restored as Pod)) return undefined;
   const last = (await lastStateOf(query, place, restored)) as Pod | undefined;
   return last === undefined || hasEnded(last) ? (last ?? restored) : undefined;
 }

@@ -5,8 +5,8 @@ import type { KubeObject } from '../../scheme/json.ts';
 import type { KnownKind } from '../../scheme/known-kinds.ts';
 import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { PAST_LIMITS } from '../limits.ts';
-import { isKind, type Located } from '../objects.ts';
-import type { PastQuery } from '../query.ts';
+import { isKind, type Located, type PastObjects } from '../objects.ts';
+import type { Point } from '../span.ts';
 import { isTerminating } from '../undelete/item.ts';
 
 /** The name of a built-in kind. */
@@ -40,11 +40,16 @@ export const controllerOf = (object: KubeObject): OwnerReference | undefined =>
 /** Reports whether an object could be decoded. */
 export const isReadable = ({ object }: Known): boolean => object.metadata !== undefined;
 
+interface ModelSource {
+  readonly objects: PastObjects;
+  readonly past: { readonly now: Point };
+}
+
 /** The present objects, read on demand and regardless of the caller's permissions. Methods fail with ApiError. */
 export class Model {
   /** The objects that the writes so far may delete. */
   readonly gone = new Set<Known>();
-  readonly #query: PastQuery;
+  readonly #query: ModelSource;
   readonly #byKey = new Map<string, Known>();
   /** By the UID of an owner, and by `listId`. */
   readonly #dependents = new Map<string, Known[]>();
@@ -53,7 +58,7 @@ export class Model {
   readonly #readScopes = new Set<string>();
   #resources: Promise<readonly ResourceDefinition[]> | undefined;
 
-  constructor(query: PastQuery) {
+  constructor(query: ModelSource) {
     this.#query = query;
   }
 

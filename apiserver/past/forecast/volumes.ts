@@ -7,7 +7,8 @@ import { isReadable, type Known, type Model, type Removal, versionsOf } from './
 
 /** The ways in which controllers destroy volumes. Source: pkg/controller/volume/persistentvolume syncVolume. */
 
-const isReclaimed = ({ spec }: PersistentVolume): boolean => spec.persistentVolumeReclaimPolicy !== 'Retain';
+/** Reports whether a volume's data is deleted when it is released. */
+export const isReclaimed = ({ spec }: PersistentVolume): boolean => spec.persistentVolumeReclaimPolicy !== 'Retain';
 
 const findClaim = (model: Model, namespace: string, name: string | undefined): Promise<Known | undefined> =>
   model.find({ kind: 'PersistentVolumeClaim', name }, namespace);

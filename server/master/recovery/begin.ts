@@ -35,7 +35,11 @@ export async function beginAtStart(
   const { machine, record } = master;
   const { state, kubeadm, lineage } = record;
   const isRestored = state === 'founding' && kubeadm === undefined && lineage?.generation === undefined;
-  if (state === 'joining' || !hasStore(machine) || (!isRestored && lineage?.pending === undefined)) return lineage;
+  if (state === 'joining' || !hasStore(machine) || (!isRestored && lineage?.pending === undefined)) {
+    if (given.get('pause-controllers'))
+      machine.warn('--pause-controllers is ignored, because this is not the first start after a restore');
+    return lineage;
+  }
   return withIsolatedMember(master, async (member) => {
     const { members } = await member.kv.memberList({ linearizable: false }, CALL);
     // A recovery that was interrupted before it removed the others has not happened.
@@ -47,6 +51,7 @@ export async function beginAtStart(
       scratch: machine.root,
       record,
       given: isRestored ? given : undefined,
+      pausesControllers: given.get('pause-controllers'),
     };
     const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
     const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;

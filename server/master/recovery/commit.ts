@@ -1,11 +1,13 @@
 /** Writes a plan to the store. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import { prefixEnd } from '../../../base/bytes.ts';
+import { StoreError } from '../../../base/store-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { EMPTY_DELETE_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
-import { secretsPrefixOf } from '../settings/stored-secrets.ts';
+import { GENERATION } from '../generation/records.ts';
 import { FINGERPRINTS, fingerprintsOf } from '../state/keys/fingerprints.ts';
 import { successionOf } from '../state/keys/succession.ts';
 import { keysWith, RECORDS, type RecordName } from '../state/records.ts';
@@ -14,7 +16,10 @@ import { nextVersion, openRecord, SETTINGS_RECORD, sealRecord } from '../state/s
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { commit, deletionOf, put, unchangedSince } from '../state/store.ts';
 import { REGISTERED_TOKENS, TOKENS } from '../state/token.ts';
-import type { GenerationPlan } from './plan.ts';
+import { RECOVERY_LIMITS } from './limits.ts';
+import { pauseWrites } from './pause.ts';
+import { droppedObjects, type GenerationPlan, storePrefixOf } from './plan.ts';
+import { POINT_REVISION } from './point.ts';
 
 /** A member with a quorum. */
 export interface WritableStore {
@@ -35,16 +40,40 @@ export async function commitPlan({ kv, raiseRevision }: WritableStore, plan: Gen
   for (const key of [
     ...keysWith('dropped'),
     ...(source.kind === 'restore' ? keysWith('detached') : []),
-    ...(plan.replacesCas ? [`${secretsPrefixOf(plan.settings)}kube-system/bootstrap-token-`] : []),
+    ...droppedObjects(plan),
   ])
     await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key, rangeEnd: prefixEnd(key) }, CALL);
+  const noted = POINT_REVISION.put({
+    revision: point.revision,
+    generationRevision: GENERATION.revisionIn(point.records),
+  });
+  if ((await commit(kv, [noted], { when: [GENERATION.unchangedIn(point.records)] })) === undefined) return false;
   await retireTokens(kv, plan.deletedTokens);
+  const volumes = await keepVolumes(kv, plan);
+  if (volumes === 'changed') return false;
   const writes = Object.entries(mergedRecords(plan)).flatMap(([name, value]) =>
     value === undefined ? [] : [{ key: RECORDS[name as keyof typeof RECORDS].key, value }],
   );
   const compare = writes.map(({ key }) => unchangedSince(key, point.records.get(key)?.modRevision ?? 0));
   const success = writes.map(({ key, value }) => (value === null ? deletionOf(key) : put(key, JSON.stringify(value))));
+  success.push(POINT_REVISION.delete());
+  if (plan.pausesControllers || volumes === 'rejected') success.push(...pauseWrites(storePrefixOf(plan.settings)));
   return (await kv.txn({ compare, success, failure: [] }, CALL)).succeeded;
+}
+
+/** Gives the endangered volumes the policy Retain. A full store rejects that, which must not fail a recovery. */
+async function keepVolumes(kv: KvClient, { forecast }: GenerationPlan): Promise<'kept' | 'changed' | 'rejected'> {
+  let isChanged = false;
+  try {
+    await forEachBounded(forecast?.keptVolumes ?? [], RECOVERY_LIMITS.pageKeys, async ({ key, value, revision }) => {
+      const request = { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value } } as const;
+      if ((await commit(kv, [{ request }], { when: [unchangedSince(key, revision)] })) === undefined) isChanged = true;
+    });
+  } catch (error) {
+    if (error instanceof StoreError && error.code === 'NO_SPACE') return 'rejected';
+    throw error;
+  }
+  return isChanged ? 'changed' : 'kept';
 }
 
 /** Deletes join tokens, so that no master's configuration registers them again. Errors: StoreError. */
@@ -55,7 +84,7 @@ export async function retireTokens(kv: KvClient, ids: readonly string[]): Promis
 /** Returns the new value of each merged record: undefined keeps it, and null deletes it. */
 function mergedRecords(
   plan: GenerationPlan,
-): Record<Exclude<RecordName<'merged'>, 'tokens' | 'registeredTokens'>, object | null | undefined> {
+): Record<Exclude<RecordName<'merged'>, 'tokens' | 'registeredTokens' | 'pointRevision'>, object | null | undefined> {
   const { generation, rotation, revocations, foreignKeys } = plan;
   const { records } = plan.point;
   const { authorities } = plan.keys;

@@ -2,14 +2,15 @@
 
 import { counted } from '../../../base/counted.ts';
 import { TRUSTED } from '../state/keys/rotation.ts';
-import { RECORDS } from '../state/records.ts';
 import { REVOCATIONS } from '../state/revocations.ts';
 import { RELEASE_KEY, releaseIn } from '../state/settings/release.ts';
 import { policyOf } from '../state/settings/topics.ts';
 import { applyChanges, differingNames } from '../state/settings/values.ts';
 import { caHashOf } from '../state/token.ts';
 import { nextSettings } from './commit.ts';
-import { type GenerationPlan, storedGeneration } from './plan.ts';
+import { type ConsequencesSummary, consequenceRows } from './describe-consequences.ts';
+import { CONTROLLERS_PAUSE } from './pause.ts';
+import { type GenerationPlan, lostHistories } from './plan.ts';
 import { OTHER_STORES } from './settings.ts';
 
 /** The writes of one history that the point lacks. */
@@ -29,12 +30,19 @@ export interface PlanSummary {
   /** The timelines and masters that were compared with the point. */
   readonly checked: readonly string[];
   readonly losses: readonly Loss[];
+  /** Why more may be lost. */
+  readonly unknownLosses: readonly string[];
+  /** The time at which the newest history ends, if that is an archive's. */
+  readonly checkedUntil: string | undefined;
   readonly keys: { readonly from: string; readonly caHash: string; readonly replaced: boolean };
   readonly revocations: { readonly total: number; readonly added: number };
   readonly deletedTokens: readonly string[];
   readonly release: string;
   /** The settings that have changed since the point, by the value that they get. */
   readonly settings: { readonly ofPoint: readonly string[]; readonly newest: readonly string[] };
+  /** Absent in a scheduled proof. */
+  readonly consequences?: ConsequencesSummary | undefined;
+  readonly controllers: 'paused' | 'running';
   readonly warnings: readonly string[];
 }
 
@@ -52,30 +60,29 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
       (name) => name !== RELEASE_KEY && policyOf(name) !== 'detached' && !(name in (source.flags ?? {})),
     );
   const added = revocations.length;
+  const untilMs = plan.evidence.histories.at(-1)?.head.timeMs;
   return {
     generation: generation.number,
     revision: point.revision,
     firstRevision: generation.firstRevision,
     checked: plan.evidence.histories.map(({ place }) => place),
     losses: lossesOf(plan),
+    unknownLosses: plan.evidence.unknown,
+    checkedUntil: untilMs === undefined ? undefined : new Date(untilMs).toISOString(),
     keys: { from: keys.place, caHash: caHashOf(keys.authorities['ca.crt']), replaced: plan.replacesCas },
     revocations: { total: (REVOCATIONS.in(point.records)?.length ?? 0) + added, added },
     deletedTokens,
     release: releaseIn(settings.values),
     settings: { ofPoint: differing(known.newest), newest: differing(known.point) },
+    consequences: plan.forecast && { effects: plan.forecast.effects, unknown: plan.forecast.unknown },
+    controllers: plan.pausesControllers || CONTROLLERS_PAUSE.revisionIn(point.records) > 0 ? 'paused' : 'running',
     warnings: [...plan.warnings, ...findDroppedChange(plan), ...adviceOf(plan)],
   };
 }
 
-/** A resumed master gets the writes of its own generation from its peers. */
-function lossesOf({ point, evidence, source, generation }: GenerationPlan): readonly Loss[] {
-  const histories = evidence.histories.filter(({ head, values, fromRevision }) => {
-    const isOwn = values.has(RECORDS.generation.key)
-      ? storedGeneration(values).id === generation.id
-      : fromRevision <= point.revision;
-    return head.revision > point.revision && !(source.kind === 'resume' && isOwn);
-  });
-  return histories.map(({ place, head: { revision, timeMs }, fromRevision }) => ({
+function lossesOf(plan: GenerationPlan): readonly Loss[] {
+  const { point } = plan;
+  return lostHistories(plan).map(({ place, head: { revision, timeMs }, fromRevision }) => ({
     ...{ place, revision, time: timeMs === undefined ? undefined : new Date(timeMs).toISOString() },
     writes: revision - Math.max(point.revision, fromRevision),
   }));
@@ -93,7 +100,9 @@ function findDroppedChange(plan: GenerationPlan): readonly string[] {
 }
 
 function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan): Iterable<string> {
-  const ahead = evidence.histories.findLast(({ head, timeline }) => timeline && head.revision > point.revision);
+  const ahead = evidence.histories.findLast(
+    ({ head, timeline, movedTo }) => timeline && !movedTo && head.revision > point.revision,
+  );
   if (source.kind === 'recovery' && ahead !== undefined)
     yield `the archive is ahead of this master. Its writes stay in timeline ${ahead.timeline?.number}; to continue with them instead, run keelson server --restore latest --restore-timeline ${ahead.timeline?.number} in an empty directory`;
   if (source.kind === 'resume' && evidence.unchecked.length > 0)
@@ -108,6 +117,12 @@ function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan)
     yield `the restored cluster keeps Events in its own store until you run keelson config set ${OTHER_STORES}=...`;
 }
 
+const CONTROLLERS = {
+  paused:
+    'paused, unlike kubelets and outside controllers. When you have acted on this plan, run keelson controllers resume',
+  running: 'start with the master, unless you give --pause-controllers',
+} as const;
+
 /** Returns the lines of a plan. */
 export function describePlan(summary: PlanSummary): readonly string[] {
   const { losses, checked, keys, revocations, deletedTokens, settings } = summary;
@@ -117,8 +132,10 @@ export function describePlan(summary: PlanSummary): readonly string[] {
     ({ place, writes, revision, time }) =>
       `at least ${counted(writes, 'write')} in ${place}, up to revision ${revision}${time === undefined ? '' : ` (${time})`}`,
   );
+  lost.push(...summary.unknownLosses.map((reason) => `unknown: ${reason}`));
+  const until = summary.checkedUntil === undefined ? '' : ` up to ${summary.checkedUntil}; any later ones are lost`;
   const unseen =
-    checked.length === 0 ? 'unknown: there is nothing to compare with' : `none seen in ${checked.join(', ')}`;
+    checked.length === 0 ? 'unknown: there is nothing to compare with' : `none seen in ${checked.join(', ')}${until}`;
   const rows: Readonly<Record<string, readonly string[]>> = {
     Point: [`revision ${summary.revision}; clients list again, from revision ${summary.firstRevision} or later`],
     'Lost writes': lost.length === 0 ? [unseen] : lost,
@@ -135,6 +152,8 @@ export function describePlan(summary: PlanSummary): readonly string[] {
       ...listed(settings.ofPoint, 'go back to the point'),
       ...listed(settings.newest, 'keep their newest value'),
     ],
+    ...(summary.consequences && consequenceRows(summary.consequences)),
+    Controllers: [CONTROLLERS[summary.controllers]],
   };
   return [
     `Plan for generation ${summary.generation}:`,

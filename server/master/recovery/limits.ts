@@ -15,6 +15,9 @@ export const RECOVERY_LIMITS = {
   replayMs: 10 * 60_000,
   /** How long a resumed master waits for a quorum. Its unit then starts it again. */
   quorumMs: 10 * 60_000,
-  /** The number of values that are read from a member at once. */
+  /** The objects that the text of a plan names for one effect; fewer of the Pods that controllers replace. */
+  listedObjects: 100,
+  listedPods: 5,
+  /** The number of values that are read from a member, or written to it, at once. */
   pageKeys: 64,
 } as const;

@@ -1,4 +1,6 @@
+import type { RestoreForecast } from '../../../apiserver/past/restore/forecast.ts';
 import type { Random } from '../../../base/random.ts';
+import { storePrefix } from '../../../config/apiserver/options.ts';
 import { PROOF } from '../backup/records.ts';
 import { GENERATION } from '../generation/records.ts';
 import {
@@ -20,11 +22,11 @@ import type { Revocation } from '../state/revocations.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
 import { nextKeys } from '../state/settings/secret-keys.ts';
 import { guardsData, withoutDetached } from '../state/settings/topics.ts';
-import { applyChanges, type Changes, type ClusterSettings, pick } from '../state/settings/values.ts';
+import { applyChanges, type Changes, type ClusterSettings, pick, textIn } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
-import type { Evidence, History, RestoredPoint } from './evidence.ts';
+import { type Evidence, type History, type RestoredPoint, relatedTimelinesOf } from './evidence.ts';
 import { firstRevision } from './revision.ts';
-import { type FindFault, findSettings, type KnownSettings, mergeSettings } from './settings.ts';
+import { type FindFault, findSettings, type KnownSettings, listUnchecked, mergeSettings } from './settings.ts';
 import {
   areReplacedSince,
   type FoundKeys,
@@ -74,6 +76,9 @@ export interface GenerationPlan extends PlanInputs {
   readonly settings: ClusterSettings;
   readonly known: KnownSettings;
   readonly warnings: readonly string[];
+  /** `prepare.ts` adds these two, because the forecast reads objects with the planned keys. */
+  readonly forecast?: RestoreForecast | undefined;
+  readonly pausesControllers?: boolean;
 }
 
 interface PlanIo {
@@ -106,7 +111,7 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
       ...(source.kind === 'restore' ? detach(settings, source.flags) : settings),
       // No other master has to learn the newest key, so it encrypts without another restart.
       keys: (source.kind === 'recovery' && nextKeys(settings)) || settings.keys,
-      unchecked: evidence.unchecked.length > 0 ? evidence.unchecked : undefined,
+      unchecked: listUnchecked(known, evidence),
     },
     warnings: [...evidence.warnings, ...missingKeys, ...warnings],
   };
@@ -142,9 +147,27 @@ function nextGeneration(
       : beginGeneration([own, ...known], { ...io, formerUrls: formerUrlsIn(point.records, source.lineage) })),
     firstRevision: firstRevision(highest, io.nowMs),
     parentTimeline: parent?.timeline?.id ?? provenTimeline(point.records),
+    relatedTimelines: relatedTimelinesOf(evidence),
   };
   return { generation, successors: known.filter((other) => supersedes(other, own)) };
 }
+
+/** Returns the histories with writes that the point lacks. A resumed master gets its own generation's from its peers. */
+export const lostHistories = ({ point, evidence, source, generation }: GenerationPlan): readonly History[] =>
+  evidence.histories.filter(({ head, values, fromRevision }) => {
+    const isOwn = values.has(GENERATION.key)
+      ? storedGeneration(values).id === generation.id
+      : fromRevision <= point.revision;
+    return head.revision > point.revision && !(source.kind === 'resume' && isOwn);
+  });
+
+/** Returns the prefix of the Kubernetes objects in the store. */
+export const storePrefixOf = ({ values }: ClusterSettings): string =>
+  storePrefix(textIn(values, 'etcd-prefix') || '/registry');
+
+/** Returns the prefixes of the Kubernetes objects that a plan deletes. */
+export const droppedObjects = ({ replacesCas, settings }: GenerationPlan): readonly string[] =>
+  replacesCas ? [`${storePrefixOf(settings)}/secrets/kube-system/bootstrap-token-`] : [];
 
 /** Returns the generation of a store. */
 export function storedGeneration(records: Records): Generation {

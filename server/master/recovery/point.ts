@@ -1,23 +1,38 @@
 /** Reads the restored point from a member, or from rows that no member has opened. */
 
+import type { KeyRange } from '../../../apiserver/past/span.ts';
 import type { Timeline } from '../../../backup/archive.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
+import { GENERATION } from '../generation/records.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { keysWith, RECORDS } from '../state/records.ts';
-import { type Records, readPages } from '../state/store.ts';
+import { fetchRecords, type Records, readPages, StoreRecord } from '../state/store.ts';
 import type { RestoredPoint } from './evidence.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 
 /** A store that is only read. */
 export interface StoreView extends Omit<RestoredPoint, 'records'> {
   under(prefix: string): AsyncIterable<KeyValue>;
+  /** Yields one key, or those with a prefix in key order. */
+  range(range: KeyRange): AsyncIterable<KeyValue>;
   /** Reports whether the store has written a timeline, or was restored from it. */
   belongsTo?(timeline: Timeline): boolean;
 }
 
+/**
+ * The revision of the point, which the writes of an interrupted plan would hide. It counts while the record of the
+ * generation is at `generationRevision`.
+ */
+export const POINT_REVISION = new StoreRecord<{ revision: number; generationRevision: number }>('pointRevision');
+
 /** The records that a plan reads. */
-export const PLANNED_KEYS = [...keysWith('merged'), RECORDS.apiServers.key, RECORDS.proof.key];
+export const PLANNED_KEYS = [
+  ...keysWith('merged'),
+  RECORDS.apiServers.key,
+  RECORDS.proof.key,
+  RECORDS.controllersPause.key,
+];
 
 /** Errors: those of `under`. */
 export async function readRecords(under: StoreView['under']): Promise<Records> {
@@ -46,7 +61,16 @@ export async function viewOf(kv: KvClient): Promise<StoreView> {
   const [storeRevision, written] = [header?.revision ?? 0, kvs.map(decodeKeyValue)[0]?.modRevision ?? 0];
   // Only deletions follow the last put, unless `backup restore` or an interrupted attempt has raised the revision.
   const isRaised = storeRevision - written > RAISED_REVISIONS;
-  return { revision: isRaised ? written : storeRevision, storeRevision, under: readerOf(kv) };
+  const records = await fetchRecords(kv, [POINT_REVISION, GENERATION], { serializable: true });
+  const noted = POINT_REVISION.in(records);
+  const interrupted = noted?.generationRevision === GENERATION.revisionIn(records) ? noted.revision : undefined;
+  const under = readerOf(kv);
+  async function* range({ key, rangeEnd }: KeyRange): AsyncIterable<KeyValue> {
+    if (rangeEnd !== '') return yield* under(key);
+    const request = { ...EMPTY_RANGE_REQUEST, key, serializable: true };
+    yield* (await kv.range(request, { timeoutMs: MASTER_LIMITS.callMs })).kvs.map(decodeKeyValue);
+  }
+  return { revision: interrupted ?? (isRaised ? written : storeRevision), storeRevision, under, range };
 }
 
 const RAISED_REVISIONS = 100_000;

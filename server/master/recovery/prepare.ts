@@ -13,15 +13,16 @@ import { archiveValuesOf } from '../settings/archive.ts';
 import { captureOverrides, initialSettings, resolveSettings } from '../settings/convert.ts';
 import { writeText } from '../state/checked-files.ts';
 import { defaultShared } from '../state/derived-settings.ts';
-import type { MasterRecord } from '../state/directory.ts';
+import { type MasterRecord, storeAccess } from '../state/directory.ts';
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { readIntactCopy } from '../state/settings/copy.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
 import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
-import { combine, type Evidence, type KeyFiles } from './evidence.ts';
-import { askArchive, askMaster, findArchives, readKeyFiles } from './gather.ts';
+import { findConsequences, type Origin, type Sources } from './consequences.ts';
+import { combine, type Evidence, type History, type KeyFiles } from './evidence.ts';
+import { askArchive, askMaster, findArchives, followDepartures, readKeyFiles, useArchive } from './gather.ts';
 import { formerUrlsIn, type GenerationPlan, type PlanInputs, planGeneration, type Source } from './plan.ts';
 import { readRecords, type StoreView } from './point.ts';
 import { openWithAny } from './settings.ts';
@@ -34,6 +35,10 @@ export interface Planner {
   readonly scratch: string;
   /** The command line of a restored master, if it is known. */
   readonly given?: Settings | undefined;
+  /** Default: as that command line says. */
+  readonly pausesControllers?: boolean | undefined;
+  /** Set for a plan that is neither shown nor applied. */
+  readonly skipsForecast?: boolean | undefined;
 }
 
 interface DirectoryOptions extends Planner, Pick<Source, 'kind' | 'isConnected'> {
@@ -52,12 +57,18 @@ export async function planForDirectory(store: StoreView, options: DirectoryOptio
     flags: given && captureOverrides(given).values,
   };
   const records = await readRecords(store.under);
+  const query = { ...store, records, sealKey: files.authorities['seal.key'] };
   const urls = formerUrlsIn(records, source.lineage).filter((url) => url !== record?.clientUrl);
   const found = await Promise.all([
     ...askArchives(source, { ...store, records }, { host, isOnlyGiven: given?.has('restore') === true }),
-    ...urls.slice(0, GENERATION_LIMITS.formerUrls).map((url) => askMaster(url, pki, host)),
+    ...urls.slice(0, GENERATION_LIMITS.formerUrls).map(async (url) => {
+      const connect = () => host.connect(storeAccess({ ...host, pki }, { clientUrl: url, others: [] }));
+      return { ...(await askMaster(url, pki, host)), origin: { connect } };
+    }),
   ]);
-  return plan({ source, point: { ...store, records }, evidence: combine([{ files: [files] }, ...found]) }, options);
+  const evidence = await followDepartures(combine([{ files: [files] }, ...found]), query, { host });
+  const originOf = (history: History) => found.find(({ histories }) => histories?.includes(history))?.origin;
+  return plan({ source, point: { ...store, records }, evidence }, { ...options, store, originOf });
 }
 
 /** `isOnlyGiven`: the flags name the cluster's archive, or a copy of it. */
@@ -65,7 +76,7 @@ function askArchives(
   { settings, flags = {}, keys, isConnected }: Source,
   store: StoreView & { readonly records: Records },
   { host, isOnlyGiven }: { readonly host: Host; readonly isOnlyGiven: boolean },
-): readonly Promise<Partial<Evidence>>[] {
+): readonly Promise<Partial<Evidence> & { readonly origin: Origin }>[] {
   const sealKey = keys.authorities['seal.key'];
   const stored = openWithAny(SETTINGS_RECORD.in(store.records), [sealKey])?.current ?? settings;
   const used = isOnlyGiven ? [] : [settings, stored].sort((a, b) => b.version - a.version).map(({ values }) => values);
@@ -79,12 +90,16 @@ function askArchives(
     const isNew = !earlier.some(({ values }) => textIn(values, 'backup-url') === textIn(archive.values, 'backup-url'));
     const found = await askArchive(archive, { ...store, sealKey }, { host, isNew });
     const needsRotation = isConnected === true && newestKeys(keys, new Map(), combine([found])) !== keys;
-    return needsRotation ? { ...found, unchecked: [archive] } : found;
+    return { ...found, ...(needsRotation && { unchecked: [archive] }), origin: archiveAt(archive.values, host) };
   });
 }
 
+const archiveAt = (values: ClusterSettings['values'], host: Host): Origin => ({
+  useArchive: (work, timeoutMs) => useArchive(values, work, { host, timeoutMs }),
+});
+
 /**
- * Plans for a point of an archive, as `keelson server --restore` would, and contacts nothing else. Returns undefined if
+ * Plans for a point of an archive, as `keelson server --restore` would, and contacts no master. Returns undefined if
  * the `files` lack the keys of masters. Errors: ArchiveError; those of the store.
  */
 export async function planForArchive(
@@ -100,18 +115,25 @@ export async function planForArchive(
     settings: settingsIn(files, archivedCopy(options.files)?.shared),
   };
   const point = { ...store, records: await readRecords(store.under) };
-  const query = { ...point, sealKey: authorities['seal.key'], belongsTo: () => true };
-  const found = await readArchiveEvidence(archive, await archive.timelines(), query);
-  return plan({ source, point, evidence: combine([{ files: [files] }, found ?? {}]) }, options);
+  const query = { ...point, sealKey: authorities['seal.key'] };
+  const found = await readArchiveEvidence(archive, await archive.timelines(), { ...query, belongsTo: () => true });
+  const evidence = await followDepartures(combine([{ files: [files] }, found ?? {}]), query, options);
+  const originOf = (): Origin => ({ useArchive: (work) => work(archive) });
+  return plan({ source, point, evidence }, { ...options, store, originOf });
 }
 
 /** Release 0.2.0 records only a few settings, or none. */
 const settingsIn = ({ settings }: KeyFiles, shared: MasterRecord['shared'] | undefined): ClusterSettings =>
   withoutApplied(settings ?? initialSettings({ ...defaultShared(), ...shared }));
 
-function plan(inputs: PlanInputs, { host, scratch }: Planner): Promise<GenerationPlan> {
+async function plan(inputs: PlanInputs, planner: Planner & Sources): Promise<GenerationPlan> {
+  const { host, scratch, given, pausesControllers = given?.get('pause-controllers') } = planner;
   const findFault = (settings: ClusterSettings) => findSettingsFault({ ...inputs.source, settings }, { host, scratch });
-  return planGeneration(inputs, { nowMs: host.clock.wallMs(), random: host.random, findFault });
+  const planned = await planGeneration(inputs, { nowMs: host.clock.wallMs(), random: host.random, findFault });
+  const originOf = (history: History) =>
+    history.movedTo ? archiveAt(history.movedTo, host) : planner.originOf(history);
+  const forecast = planner.skipsForecast ? undefined : await findConsequences(planned, { ...planner, originOf });
+  return { ...planned, forecast, pausesControllers: pausesControllers === true || forecast?.needsPause === true };
 }
 
 /** Returns why a master would reject the settings at its start, if it would. */

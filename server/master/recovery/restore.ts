@@ -1,4 +1,6 @@
 import { ArchiveError } from '../../../backup/archive-error.ts';
+import { planRestore } from '../../../backup/read/plan.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import { restorePoint } from '../../../config/backup-command-options.ts';
 import { archiveSettings } from '../../../config/backup-options.ts';
 import type { Settings } from '../../../config/settings.ts';
@@ -8,7 +10,9 @@ import { type Drill, drillArchive } from '../../archive/drill.ts';
 import { withArchive } from '../../archive/open.ts';
 import { progressOf } from '../../archive/progress.ts';
 import { LACKS_KEYS, restoreReport } from '../../archive/restore.ts';
-import { hasStore, type MasterMachine, type MasterRecord, readRecord } from '../state/directory.ts';
+import { lockedDirectory } from '../../process/locked-directory.ts';
+import { readTextIfAny, writeText } from '../state/checked-files.ts';
+import { hasStore, type MasterMachine, type MasterRecord, readRecord, restoreRequestOf } from '../state/directory.ts';
 
 /** The command line of a master, and its machine. */
 interface RestoreCommand {
@@ -18,7 +22,7 @@ interface RestoreCommand {
 
 /**
  * Fills a blank directory from the archive, as --restore asks. A later start with the same command line keeps its data.
- * Errors: UsageError, ArchiveError, DiskError.
+ * Another point replaces one on which no master has started. Errors: UsageError, ArchiveError, DiskError.
  */
 export async function restoreMaster(
   command: RestoreCommand,
@@ -26,9 +30,28 @@ export async function restoreMaster(
 ): Promise<void> {
   const { machine } = command;
   const { target, timeline, source } = readRequest(command);
+  const state = readRecord(machine)?.state;
   // After `cluster rebuild`, the data comes from the other masters.
-  if (readRecord(machine)?.state === 'joining') return;
-  if (hasStore(machine)) return machine.warn(`${machine.root} has data already, so --restore restores nothing`);
+  if (state === 'joining') return;
+  const [wanted, earlier] = [describeRequest(command), readTextIfAny(restoreRequestOf(machine), machine.files)];
+  const isAnother = earlier !== undefined && earlier !== wanted;
+  if (isAnother && state === undefined) {
+    // The data stays if the new point does not exist.
+    await withArchive(source, (archive) => planRestore(archive, target, timeline), machine).catch(renameFlag);
+    await discardRestore(machine);
+  } else if (isAnother && state === 'founding')
+    throw new UsageError(
+      `--restore: a master has already started in ${machine.root} with ${earlier}; repeat those flags, or move the directory away`,
+    );
+  if (hasStore(machine)) {
+    if (state !== undefined || earlier !== undefined)
+      return machine.warn(`${machine.root} has data already, so --restore restores nothing`);
+    // This reports a master that has lost its record.
+    await planStart();
+    throw new UsageError(
+      `--restore: ${machine.root} has the data of another restore; start that with --init, or move the directory away`,
+    );
+  }
   // A wrong flag or a port in use must fail before the long work.
   const { record } = await planStart();
   const flags = { name: record.name, 'data-dir': machine.root, 'initial-advertise-peer-urls': record.peerUrl };
@@ -39,11 +62,34 @@ export async function restoreMaster(
     snapshotFile: undefined,
     certDir: undefined,
     startsMaster: true,
+    onLoaded: () => writeText(restoreRequestOf(machine), wanted, machine.disk),
   };
   const { lines } = await withArchive(source, (archive) => restoreReport(archive, settings, machine), machine).catch(
     renameFlag,
   );
   machine.print(lines.join('\n'));
+}
+
+/** Returns the flags that select the point, without the URL's query, which may have a credential. */
+const describeRequest = ({ settings }: RestoreCommand): string =>
+  (['restore', 'restore-timeline', 'backup-url'] as const)
+    .filter((name) => settings.has(name))
+    .map((name) => `--${name} ${shellWord(String(settings.get(name)).replace(/\?.*/, ''))}`)
+    .join(' ');
+
+async function discardRestore(machine: MasterMachine): Promise<void> {
+  const { disk, root } = machine;
+  const lock = await lockedDirectory(root, disk);
+  try {
+    if (readRecord(machine) !== undefined) throw new UsageError(`--data-dir: another process has just used ${root}`);
+    // No request matches this one, so the next restore finishes an interrupted removal.
+    await writeText(restoreRequestOf(machine), '', disk);
+    for (const path of [machine.store, machine.pki]) await disk.removeTree(path);
+    await disk.syncDirectory(root);
+    await disk.remove(restoreRequestOf(machine));
+  } finally {
+    await lock.release();
+  }
 }
 
 /** Runs the drill of --restore --dry-run, with the master's own flags. Errors: UsageError, ArchiveError, DiskError. */

@@ -6,6 +6,7 @@ import { type PresharedToken, registerToken } from '../membership/preshared-toke
 import { auditOwn } from '../state/audit/queue.ts';
 import { writeText } from '../state/checked-files.ts';
 import { givenAddress } from '../state/derived-settings.ts';
+import { restoreRequestOf } from '../state/directory.ts';
 import { familyMismatch } from '../state/ip-families.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
@@ -23,9 +24,7 @@ export async function completeStart(
   const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
   const paragraphs = [
     `The master ${record.name} is ready at ${record.apiUrl}.`,
-    exits
-      ? 'It stops now. To run it as a service: sudo keelson setup master --install'
-      : `  export KUBECONFIG=${machine.kubeconfig}`,
+    exits ? 'It stops now, so that a service can take over.' : `  export KUBECONFIG=${machine.kubeconfig}`,
   ];
   const hasChosenAddress = record.state === 'founding' && givenAddress(settings) === undefined;
   if (hasChosenAddress && isLoopback(record.address))
@@ -48,6 +47,7 @@ export async function completeStart(
       );
   }
   if (record.state === 'founding') await updateRecord(master, { state: 'member' });
+  if (machine.files.exists(restoreRequestOf(machine))) await machine.disk.remove(restoreRequestOf(machine));
   // Neither failure stops the master, which may be needed to remove the cause, such as a webhook or a full store.
   if (record.move !== undefined)
     await publishMove(machine, record).then(

@@ -204,6 +204,9 @@ export function storeAccess(
 /** Exists while `keelson snapshot restore` fills the directory. */
 export const restoringFileOf = ({ root }: MasterPaths): string => join(root, 'restoring');
 
+/** Returns the file that has the flags of `keelson server --restore` until the first start is complete. */
+export const restoreRequestOf = ({ root }: MasterPaths): string => join(root, 'restore-request');
+
 /** Runs a command's `work` on a stopped master, with its directory locked. Errors: UsageError; those of `work`. */
 export async function whileStopped<T>(paths: MasterMachine, work: (record: MasterRecord) => Promise<T>): Promise<T> {
   requireRecord(paths);

@@ -1,0 +1,35 @@
+import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
+import type { JsonObject } from '../../scheme/json.ts';
+
+/** The fields that identify the storage, for each source of a volume. */
+const IDENTITIES = {
+  csi: ['driver', 'volumeHandle'],
+  awsElasticBlockStore: ['volumeID'],
+  azureDisk: ['diskURI'],
+  azureFile: ['secretName', 'shareName'],
+  cephfs: ['monitors', 'path'],
+  cinder: ['volumeID'],
+  fc: ['targetWWNs', 'lun', 'wwids'],
+  gcePersistentDisk: ['pdName'],
+  glusterfs: ['endpoints', 'path'],
+  hostPath: ['path'],
+  iscsi: ['targetPortal', 'iqn', 'lun'],
+  local: ['path'],
+  nfs: ['server', 'path'],
+  portworxVolume: ['volumeID'],
+  rbd: ['monitors', 'pool', 'image'],
+  vsphereVolume: ['volumePath'],
+} as const satisfies Partial<Record<keyof PersistentVolume['spec'], readonly string[]>>;
+
+/** Returns a readable name of the storage behind a volume, which is equal for two volumes of one disk. */
+export function diskOf({ spec }: PersistentVolume): string | undefined {
+  const type = (Object.keys(IDENTITIES) as (keyof typeof IDENTITIES)[]).find((each) => spec[each]);
+  if (type === undefined) return undefined;
+  const words = IDENTITIES[type].flatMap((field) => (spec[type] as JsonObject)[field] ?? []);
+  // A path means another directory on each node.
+  const terms = type === 'local' || type === 'hostPath' ? spec.nodeAffinity?.required?.nodeSelectorTerms : [];
+  const nodes = (terms ?? [])
+    .flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields])
+    .flatMap(({ values = [] }) => values);
+  return [type, ...words, ...(nodes.length > 0 ? ['on', ...nodes] : [])].join(' ');
+}

@@ -1,0 +1,175 @@
+/** What happens when a whole cluster goes back to an earlier point, and what its operator should do. */
+
+import { shellWord } from '../../../base/shell-word.ts';
+import { PAST_LIMITS } from '../limits.ts';
+import type { Located } from '../objects.ts';
+
+/** The label of a volume that a restore has kept. Its value is the former reclaim policy. */
+export const KEPT_LABEL = 'restore.keelson/reclaim-policy';
+
+export const TOPICS = ['volumes', 'work', 'nodes', 'access'] as const;
+
+interface Wording {
+  readonly topic: (typeof TOPICS)[number];
+  readonly text: string;
+  readonly advice: string;
+}
+
+/** In the order of a plan. The IDs are stable for scripts. */
+const EFFECTS = {
+  'volume-kept': {
+    topic: 'volumes',
+    text: 'get the policy Retain, so that their disks are not destroyed',
+    advice: `Bind those that you need to a claim again. The label ${KEPT_LABEL} has the former policy`,
+  },
+  'volume-at-risk': {
+    topic: 'volumes',
+    text: 'may be destroyed, and cannot be changed now',
+    advice: 'Stop their provisioners, and retain them before you resume the controllers',
+  },
+  'volume-returns': {
+    topic: 'volumes',
+    text: 'return, although they were deleted later',
+    advice: 'If a disk is gone, restore it from its own backup, or delete the volume and its claim',
+  },
+  'volume-forgotten': {
+    topic: 'volumes',
+    text: 'are forgotten, while their disks remain',
+    advice: 'Create each volume and its claim again, or delete the disk at its provider',
+  },
+  'volume-changed': {
+    topic: 'volumes',
+    text: 'no longer describe their disks',
+    advice: 'Repeat the later change before a Pod uses them',
+  },
+  'attachment-changed': {
+    topic: 'volumes',
+    text: 'were attached or detached later',
+    advice: 'If a Pod cannot mount its disk, detach the disk at its provider',
+  },
+  'work-repeats': {
+    topic: 'work',
+    text: 'run again, although they have run since',
+    advice: 'Stop those that must not run twice',
+  },
+  'work-unfinished': {
+    topic: 'work',
+    text: 'run, and may have run since',
+    advice: 'Check their results, and stop those that must not run twice',
+  },
+  'work-returns': {
+    topic: 'work',
+    text: 'run again, although they were stopped later',
+    advice: 'Stop them again, unless you restore to get them back',
+  },
+  'work-forgotten': {
+    topic: 'work',
+    text: 'are forgotten, and kubelets stop their containers',
+    advice: 'Apply their manifests again, except for work that has finished',
+  },
+  'deletion-continues': {
+    topic: 'work',
+    text: 'are being deleted, with all their objects',
+    advice: 'To keep them, restore an earlier point',
+  },
+  'pod-replaced': {
+    topic: 'work',
+    text: 'are stopped by their kubelets',
+    advice: 'Their controllers replace them. Power off any unreachable node that has a Pod of a StatefulSet',
+  },
+  'node-forgotten': {
+    topic: 'nodes',
+    text: 'are forgotten, because they joined later',
+    advice: 'Restart the kubelet on each, and set its labels and taints again. Reboot it if its Pod range changes',
+  },
+  'node-returns': {
+    topic: 'nodes',
+    text: 'return, although they were deleted later',
+    advice: 'Delete those whose machines are gone',
+  },
+  'node-changed': {
+    topic: 'nodes',
+    text: 'lose a later change',
+    advice: 'Repeat it. Reboot a node that has joined again, if its Pod range differs',
+  },
+  'access-returns': {
+    topic: 'access',
+    text: 'grant access again, although they were deleted later',
+    advice: 'Delete those that were revoked on purpose',
+  },
+  'access-changed': {
+    topic: 'access',
+    text: 'get their earlier subjects, rules or credentials',
+    advice: 'Repeat the later change',
+  },
+  'access-forgotten': {
+    topic: 'access',
+    text: 'are forgotten, with all that they allow or forbid',
+    advice: 'Create them again, and issue new tokens for such ServiceAccounts',
+  },
+} as const satisfies Record<string, Wording>;
+
+export type EffectId = keyof typeof EFFECTS;
+
+/** An effect on one object. `kubectl` has the verb and the flags of a command that follows the advice. */
+export interface Finding {
+  readonly effect: EffectId;
+  readonly detail?: string | undefined;
+  readonly kubectl?: readonly [verb: string, ...flags: string[]] | undefined;
+}
+
+/** An object in a plan. Its texts are a user's, and may have control characters. */
+export interface Affected {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly detail?: string;
+  readonly command?: string;
+}
+
+/** One effect, with the first of its `count` objects. */
+export interface Effect extends Wording {
+  readonly id: EffectId;
+  readonly count: number;
+  readonly objects: readonly Affected[];
+}
+
+/** Returns the `kubectl` of a finding that applies a merge patch. */
+export const patching = (patch: object, ...flags: readonly string[]): Finding['kubectl'] => [
+  'patch',
+  ...flags,
+  '--type=merge',
+  '-p',
+  JSON.stringify(patch),
+];
+
+/** Collects findings. The first one for an object and an effect counts. */
+export class Findings {
+  readonly #groups = new Map<EffectId, { readonly keys: Set<string>; readonly objects: Affected[] }>();
+
+  add(place: Located, { effect, detail, kubectl }: Finding): void {
+    const group = this.#groups.get(effect) ?? { keys: new Set(), objects: [] };
+    this.#groups.set(effect, group);
+    if (group.keys.has(place.key) || group.keys.add(place.key).size > PAST_LIMITS.affectedObjects) return;
+    group.objects.push({
+      ...{ kind: place.definition.kind, namespace: place.namespace, name: place.name },
+      ...(detail && { detail: detail.slice(0, PAST_LIMITS.detailLength) }),
+      ...(kubectl && { command: commandOf(place, kubectl) }),
+    });
+  }
+
+  get effects(): readonly Effect[] {
+    return (Object.keys(EFFECTS) as EffectId[]).flatMap((id) => {
+      const group = this.#groups.get(id);
+      return group === undefined ? [] : [{ id, ...EFFECTS[id], count: group.keys.size, objects: [...group.objects] }];
+    });
+  }
+}
+
+function commandOf(
+  { definition, namespace, name }: Located,
+  [verb, ...flags]: NonNullable<Finding['kubectl']>,
+): string {
+  const scope = namespace === '' ? [] : ['-n', namespace];
+  return ['kubectl', verb, `${definition.kind.toLowerCase()}/${name}`, ...scope, ...flags].map(shellWord).join(' ');
+}

@@ -1,0 +1,73 @@
+/** Finds the volumes whose disks a restored cluster could destroy. It errs towards finding too many. */
+
+import type { StatefulSet } from '../../api/apps/stateful-set.ts';
+import type { Job } from '../../api/batch/job.ts';
+import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
+import type { Pod } from '../../api/core/pod.ts';
+import { afterWrite, isEvictedFromNode } from '../forecast/after-write.ts';
+import { controllerOf, isReadable, type Known, type Model, ownersOf } from '../forecast/model.ts';
+import { claimsOfMembers, isReclaimed, releasedVolume } from '../forecast/volumes.ts';
+import { isKind } from '../objects.ts';
+import type { Difference } from './differences.ts';
+
+type Volume = Known<PersistentVolume>;
+
+/**
+ * Returns those of some volumes that controllers reclaim if they start on the model. It follows each claim up to its
+ * owners, and so reads little of a large cluster. Errors: those of the model.
+ */
+export async function findDoomed(model: Model, volumes: readonly Volume[]): Promise<readonly Volume[]> {
+  const holders = new Set<Known>();
+  for (const { object } of volumes) {
+    const { namespace = '', name } = object.spec.claimRef ?? {};
+    const claim = name && (await model.find({ kind: 'PersistentVolumeClaim', name }, namespace));
+    if (claim) holders.add(claim);
+  }
+  // The controller may not have given the claims their owner yet.
+  const sets = holders.size === 0 ? [] : (await model.all<StatefulSet>('StatefulSet', '')).filter(deletesClaims);
+  for (const set of sets) holders.add(set);
+  for (const holder of holders) {
+    for (const { target } of await afterWrite(model, holder, holder.object)) model.gone.add(target);
+    if (await endsByItself(model, holder)) model.gone.add(holder);
+    for (const reference of ownersOf(holder.object)) {
+      const owner = await model.find(reference, holder.namespace);
+      if (owner !== undefined) holders.add(owner);
+    }
+  }
+  for (const set of sets) for (const claim of await claimsDeletedWith(model, set)) model.gone.add(claim);
+  const doomed: Volume[] = [];
+  for (const volume of volumes)
+    if ((await releasedVolume(model, volume, volume.object)).length > 0) doomed.push(volume);
+  return doomed;
+}
+
+const deletesClaims = ({ object }: Known<StatefulSet>): boolean =>
+  Object.values(object.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete');
+
+async function endsByItself(model: Model, known: Known): Promise<boolean> {
+  if (!isReadable(known)) return false;
+  if (isKind(known, 'Job')) return (known.object as Job).spec.ttlSecondsAfterFinished !== undefined;
+  return isKind(known, 'Pod') && isEvictedFromNode(model, known.object as Pod);
+}
+
+async function claimsDeletedWith(model: Model, set: Known<StatefulSet>): Promise<readonly Known[]> {
+  const { spec, metadata } = set.object;
+  if (spec.persistentVolumeClaimRetentionPolicy?.whenDeleted !== 'Delete' || !(await model.isDoomed(set))) return [];
+  const pods = (await model.all('Pod', set.namespace)).filter(
+    ({ object }) => controllerOf(object)?.uid === metadata.uid,
+  );
+  return claimsOfMembers(model, set.object, pods);
+}
+
+/** Returns why a volume's policy at the point no longer says whether its disk may be destroyed, if so. */
+export function findLaterUse({ old, last, isDeleted }: Difference<PersistentVolume>): string | undefined {
+  if (!isReclaimed(last)) return 'it was retained later';
+  // The history may lack the change of policy that preceded the deletion.
+  if (isDeleted) return 'its disk may have been saved';
+  const uid = last.spec.claimRef?.uid;
+  return uid && uid !== old?.spec.claimRef?.uid ? 'another claim has used it since' : undefined;
+}
+
+/** Reports whether a claim has later been freed from an owner, with which it would be deleted. */
+export const isFreedLater = ({ old = {}, last }: Difference): boolean =>
+  ownersOf(old).some(({ uid }) => !ownersOf(last).some((owner) => owner.uid === uid));

@@ -1,0 +1,230 @@
+import { counted } from '../../../base/counted.ts';
+import { messageOf } from '../../../base/error-message.ts';
+import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
+import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
+import type { ResourceDefinition } from '../../registry/definition.ts';
+import { groupResource } from '../../registry/object-meta.ts';
+import { bytesForStore } from '../../registry/stored-form.ts';
+import { withKeys } from '../../scheme/pending-key.ts';
+import { resourcePrefix } from '../../store/keys.ts';
+import { isReadable, type Known, Model } from '../forecast/model.ts';
+import { isReclaimed } from '../forecast/volumes.ts';
+import { PAST_LIMITS } from '../limits.ts';
+import { isKind, type Located } from '../objects.ts';
+import { type PastValue, valueAt } from '../span.ts';
+import { type Difference, judge, RULES, type Rules } from './differences.ts';
+import { type Effect, Findings, KEPT_LABEL, patching } from './effects.ts';
+import { findDoomed, findLaterUse, isFreedLater } from './endangered.ts';
+import { type ComparedKeys, LaterState, type LaterValue } from './later-state.ts';
+import { StoredPoint, type StoredState } from './stored-point.ts';
+
+/** A history that has continued after the point. */
+export interface LaterHistory {
+  readonly place: string;
+  /** Adds its writes to `state`. `fault` says why some are missing. */
+  read(state: LaterState, timeoutMs: number): Promise<{ readonly isComplete: boolean; readonly fault?: string }>;
+}
+
+/** What is known about the time after the point. */
+export interface Afterwards {
+  /** The newest first. */
+  readonly histories: readonly LaterHistory[];
+  /** Why the newest state may not be among them, if so. */
+  readonly gap: string | undefined;
+  /** The prefixes of the keys that the restore itself deletes. */
+  readonly dropped: readonly string[];
+}
+
+/** The consequences of starting a cluster on an earlier state. */
+export interface RestoreForecast {
+  readonly effects: readonly Effect[];
+  /** What could not be predicted, and why. */
+  readonly unknown: readonly string[];
+  /** The new values of the volumes to keep, each with the revision that it replaces. */
+  readonly keptVolumes: readonly PastValue[];
+  /** Set if only a pause of the controllers protects some volume. */
+  readonly needsPause: boolean;
+}
+
+/** Predicts the consequences. A part that fails or takes too long is reported as unknown. Errors: those of `read`. */
+export const forecastRestore = (state: StoredState, afterwards: Afterwards): Promise<RestoreForecast> =>
+  new Forecaster(state, afterwards).run();
+
+const RETAIN = { persistentVolumeReclaimPolicy: 'Retain' } as const;
+
+class Forecaster {
+  readonly #state: StoredState;
+  readonly #afterwards: Afterwards;
+  readonly #point: StoredPoint;
+  readonly #kinds: readonly (readonly [ResourceDefinition, Rules])[];
+  readonly #findings = new Findings();
+  readonly #unknown: string[] = [];
+  /** The reason to keep a volume, by its name. */
+  readonly #reasons = new Map<string, string>();
+  readonly #unreadable = new Set<string>();
+  #deadlineMs = Number.POSITIVE_INFINITY;
+
+  constructor(state: StoredState, afterwards: Afterwards) {
+    this.#state = state;
+    this.#afterwards = afterwards;
+    this.#point = new StoredPoint({ ...state, read: (...query) => this.#inTime(state.read(...query)) });
+    const builtIns = this.#point.objects.builtIns();
+    this.#kinds = [...RULES].flatMap(([kind, rules]) =>
+      builtIns.filter((definition) => definition.kind === kind).map((definition) => [definition, rules] as const),
+    );
+  }
+
+  async run(): Promise<RestoreForecast> {
+    const model = new Model(this.#point);
+    const [definition] = this.#kinds.find(([{ kind }]) => kind === 'PersistentVolume') ?? [];
+    const all = (definition ? await model.list(definition, '') : []) as readonly Known<PersistentVolume>[];
+    const volumes = all.filter((volume) => isReadable(volume) && isReclaimed(volume.object));
+    const isPredicted = await this.#attempt('the deletions of claims', PAST_LIMITS.pointMs, async () => {
+      for (const { name, object } of await findDoomed(model, volumes)) {
+        const { namespace, name: claim } = object.spec.claimRef ?? {};
+        this.#reasons.set(name, `its claim ${namespace}/${claim} is gone or will be deleted`);
+      }
+    });
+    if (!isPredicted) for (const { name } of volumes) this.#reasons.set(name, 'its claim could not be checked');
+    if (!(await this.#compareAll()))
+      await this.#attempt('the unfinished work', PAST_LIMITS.pointMs, () => this.#judgeAlone());
+
+    const hidden = all.filter((volume) => !isReadable(volume));
+    for (const { key } of hidden) this.#unreadable.add(key);
+    // Controllers cannot read a damaged volume either, but they will read one whose KMS returns.
+    const atRisk = this.#point.unavailable.has('persistentvolumes') ? hidden : [];
+    const { keptVolumes, failed } = await this.#keep(volumes.filter(({ name }) => this.#reasons.has(name)));
+    for (const volume of [...atRisk, ...failed])
+      this.#findings.add(volume, { effect: 'volume-at-risk', kubectl: patching({ spec: RETAIN }) });
+    const [example] = this.#unreadable;
+    if (example !== undefined)
+      this.#unknown.push(`${counted(this.#unreadable.size, 'object')} could not be read, such as ${example}`);
+    const needsPause = atRisk.length + failed.length > 0;
+    return { effects: this.#findings.effects, unknown: this.#unknown, keptVolumes, needsPause };
+  }
+
+  /** Reports whether the newest state is known. */
+  async #compareAll(): Promise<boolean> {
+    const { histories, gap } = this.#afterwards;
+    const [before, endMs] = [this.#unknown.length, this.#state.clock.nowMs() + PAST_LIMITS.laterMs];
+    if (gap !== undefined) this.#unknown.push(gap);
+    let keys: readonly ComparedKeys[] | undefined;
+    for (const history of histories)
+      await this.#attempt(`the changes in ${history.place}`, endMs - this.#state.clock.nowMs(), async () => {
+        keys ??= await this.#readKeys();
+        await this.#compare(history, new LaterState(keys));
+      });
+    return this.#unknown.length === before;
+  }
+
+  async #readKeys(): Promise<readonly ComparedKeys[]> {
+    const { objects, past } = this.#point;
+    const found: ComparedKeys[] = [];
+    for (const [definition] of this.#kinds) {
+      const revisions = new Map<string, number>();
+      for await (const [{ key }, { revision }] of objects.list(definition, '', past.now)) revisions.set(key, revision);
+      const isNumerous = isKind({ definition }, 'Pod', 'Secret', 'ReplicaSet');
+      found.push({ prefix: resourcePrefix(this.#state.prefix, definition), revisions, isNumerous });
+    }
+    return found;
+  }
+
+  async #compare(history: LaterHistory, later: LaterState): Promise<void> {
+    const { fault, ...extent } = await history.read(later, this.#remainingMs());
+    if (fault !== undefined) this.#unknown.push(`some changes in ${history.place} could not be read: ${fault}`);
+    for (const [definition, rules] of this.#kinds) {
+      for await (const value of this.#inTime(later.under(resourcePrefix(this.#state.prefix, definition), extent))) {
+        if (this.#afterwards.dropped.some((prefix) => value.key.startsWith(prefix))) continue;
+        const place = this.#point.objects.locateKey(definition, value.key);
+        const difference = await this.#decode(place, value);
+        if (difference === undefined) this.#unreadable.add(place.key);
+        else this.#judge(place, rules, difference);
+      }
+    }
+  }
+
+  async #decode(place: Located, { last: value, isDeleted }: LaterValue): Promise<Difference | undefined> {
+    const { objects, past } = this.#point;
+    const old = await objects.at(past.now, place);
+    if (old !== undefined && old.metadata === undefined) return undefined;
+    const last = value && (await objects.shown(place.definition, value));
+    if (typeof last === 'object') return { old, last, isDeleted };
+    return isDeleted && old !== undefined ? { old, last: old, isDeleted } : undefined;
+  }
+
+  #judge(place: Located, rules: Rules, difference: Difference): void {
+    for (const finding of judge(rules, difference)) this.#findings.add(place, finding);
+    const keep = (name = '', reason?: string): void => {
+      if (reason !== undefined && !this.#reasons.has(name)) this.#reasons.set(name, reason);
+    };
+    if (isKind(place, 'PersistentVolume')) keep(place.name, findLaterUse(difference as Difference<PersistentVolume>));
+    if (isKind(place, 'PersistentVolumeClaim') && isFreedLater(difference))
+      keep((difference.last as PersistentVolumeClaim).spec.volumeName, 'its claim gets an earlier owner back');
+  }
+
+  async #judgeAlone(): Promise<void> {
+    const { objects, past } = this.#point;
+    for (const [definition, { alone }] of this.#kinds) {
+      if (alone === undefined) continue;
+      for await (const [place, value] of objects.list(definition, '', past.now)) {
+        const object = await objects.shown(definition, value);
+        if (typeof object === 'string') this.#unreadable.add(place.key);
+        const finding = typeof object !== 'string' && alone(object);
+        if (finding) this.#findings.add(place, finding);
+      }
+    }
+  }
+
+  async #keep(volumes: readonly Located[]): Promise<{ keptVolumes: PastValue[]; failed: Located[] }> {
+    const [keptVolumes, failed]: [PastValue[], Located[]] = [[], []];
+    const endMs = this.#state.clock.nowMs() + PAST_LIMITS.pointMs;
+    for (const volume of volumes) {
+      const kept = this.#state.clock.nowMs() < endMs && (await this.#retained(volume).catch(() => undefined));
+      if (kept) {
+        keptVolumes.push(kept);
+        this.#findings.add(volume, { effect: 'volume-kept', detail: this.#reasons.get(volume.name) });
+      } else failed.push(volume);
+    }
+    return { keptVolumes, failed };
+  }
+
+  /** Returns undefined if writing the volume back would lose a field. Errors: TransformError. */
+  async #retained({ definition, key }: Located): Promise<PastValue | undefined> {
+    const stored = await valueAt(this.#point.past.now, key);
+    const decoded = stored && (await this.#point.objects.decode(definition, stored));
+    if (stored === undefined || typeof decoded !== 'object' || decoded.unknown.length > 0) return undefined;
+    const { metadata, spec } = decoded.object as PersistentVolume;
+    metadata.labels = { ...metadata.labels, [KEPT_LABEL]: spec.persistentVolumeReclaimPolicy ?? '' };
+    Object.assign(spec, RETAIN);
+    const transformer = this.#state.transformerOf(groupResource(definition));
+    const value = await withKeys(() => transformer.toStorage(bytesForStore(definition, decoded.object), key));
+    return { ...stored, value };
+  }
+
+  async #attempt(subject: string, timeoutMs: number, work: () => Promise<void>): Promise<boolean> {
+    this.#deadlineMs = this.#state.clock.nowMs() + timeoutMs;
+    try {
+      await work();
+      return true;
+    } catch (error) {
+      this.#unknown.push(`${subject} could not be examined: ${messageOf(error)}`);
+      return false;
+    } finally {
+      this.#deadlineMs = Number.POSITIVE_INFINITY;
+    }
+  }
+
+  async *#inTime<T>(items: AsyncIterable<T> | Iterable<T>): AsyncIterable<T> {
+    for await (const item of items) {
+      this.#remainingMs();
+      yield item;
+    }
+  }
+
+  /** Errors: Error after the deadline of the present attempt. */
+  #remainingMs(): number {
+    const remainingMs = Math.round(this.#deadlineMs - this.#state.clock.nowMs());
+    if (remainingMs <= 0) throw new Error('it takes too long');
+    return remainingMs;
+  }
+}
