@@ -54,6 +54,23 @@ export const SETUP_SETTING_FLAGS = {
   },
 } as const;
 
+const SETUP_RESTORE_FLAGS = {
+  restore: {
+    type: 'text',
+    value: 'POINT',
+    help: 'restore the cluster in --backup-url as of: latest, a time or a revision',
+  },
+  'restore-timeline': { type: 'text', value: 'N', help: 'the timeline that --restore uses, if several have the point' },
+  'backup-key-file': { type: 'text', value: 'FILE', help: "your copy of the backup's key, for --restore" },
+  'restore-snapshot': { type: 'text', value: 'FILE', help: 'restore the cluster from this snapshot' },
+  pki: { type: 'text', value: 'DIR', help: "your copy of a master's pki/, for --restore-snapshot" },
+  'give-up-lost-keys': { type: 'switch', help: 'delete the restored objects whose key or KMS is lost' },
+  'pause-controllers': {
+    type: 'switch',
+    help: 'pause the controllers of the restored cluster until keelson controllers resume',
+  },
+} as const;
+
 export const SETUP_MASTER_FLAGS = {
   ...SETUP_WORKER_FLAGS,
   ...SETUP_SETTING_FLAGS,
@@ -62,5 +79,6 @@ export const SETUP_MASTER_FLAGS = {
     value: 'FILE',
     help: 'a file with variables for S3, such as AWS_ACCESS_KEY_ID=KEY; - is standard input',
   },
+  ...SETUP_RESTORE_FLAGS,
   set: { type: 'list', separator: '\n', value: 'NAME=VALUE', help: 'another setting of keelson server; repeatable' },
 } as const;

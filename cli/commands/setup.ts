@@ -11,14 +11,15 @@ const EXAMPLES = `
 Examples:
   sudo keelson setup master --install --dry-run
   sudo keelson setup master --install --backup-url s3://backups/prod --backup-credentials-file s3.env
+  sudo keelson setup master --install --restore latest --backup-url s3://backups/prod --backup-key-file backup.key
   echo TOKEN | sudo keelson setup worker --install --join 10.0.0.1 --token-file -`;
 
 /** `keelson setup`: turns a machine with systemd into a master or a worker. */
 export function setupCommand(): Command {
   const master = leafCommand('setup master')
-    .summary('create a cluster on this machine, or join one as a master')
+    .summary('create or restore a cluster on this machine, or join one as a master')
     .description(
-      'Checks this machine, starts a master and a node on it under systemd, and waits until they are ready. Without --join, it creates a cluster and prints the commands for the other machines. It can be repeated.',
+      'Checks this machine, starts a master and a node on it under systemd, and waits until they are ready. Without --join, it creates or restores a cluster, and prints the commands for the other machines. It can be repeated.',
     );
   const worker = leafCommand('setup worker')
     .summary('join a cluster as a node that runs applications')

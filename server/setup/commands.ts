@@ -16,13 +16,14 @@ import { findLacks, installSteps } from './install.ts';
 import { createJoinCommands, describeJoinCommands, MASTER } from './join-commands.ts';
 import { Ledger } from './ledger.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Plan, Role, Say, Situation, Step } from './model.ts';
+import type { Facts, Plan, Request, Restore, Role, Say, Situation, Step } from './model.ts';
 import { DATA_DIRECTORY, FILES, RECORD_FILE, RUN_DIRECTORY } from './places.ts';
 import { planSetup } from './plan.ts';
-import { execute } from './program.ts';
+import { execute, runVisibly } from './program.ts';
 import { readRequest } from './request.ts';
+import { idOf, isRestored, planRestore, trialOf } from './restore.ts';
 import { surveyCluster } from './survey.ts';
-import { TASKS } from './tasks.ts';
+import { areControllersPaused, TASKS } from './tasks.ts';
 import { planUndo } from './undo.ts';
 
 /** Turns this machine into a master or a worker. Errors: UsageError before anything is written; ExitError. */
@@ -32,36 +33,65 @@ export function setUp(role: Role, given: Given, say: Say): Promise<void> {
     const defaultName = readRecord(MASTER)?.name ?? hostname().toLowerCase();
     const request = await readRequest(role, given, { earlier: earlier?.choices, defaultName, read: readSecret });
     say('Checking this machine');
-    const facts = await inspectMachine(ledger.record, request);
-    const fresh = { token: generateToken(MASTER.random), backupKey: randomBytes(32).toString('base64') };
-    const situation = { request, facts, fresh, ...(await surveyCluster(request, facts, say)) };
-    const { cluster } = situation;
-    say(`  ${request.name} at ${cluster.address}, with Kubernetes ${cluster.release}`);
-    const plan = planSetup(situation);
-    if (!request.installs && plan.findings.some(({ name, level }) => name === 'Programs' && level === 'error'))
-      say(
-        describeStages([
-          { title: '--install would take these steps', steps: installSteps(situation, findLacks(situation)) },
-        ]),
-      );
-    if (!review(plan, { isDryRun: request.isDryRun, say })) return;
-
-    const { name, mirror, ignored, machineSettings, clusterSettings } = request;
-    const installs = request.installs || earlier?.choices.installs === true;
-    const choices = { role, name, installs, mirror, ignored, machineSettings, clusterSettings };
-    const setup = {
-      choices,
-      cluster,
-      hadContainerd: earlier?.hadContainerd ?? facts.activeUnits.includes('containerd'),
-    };
-    await ledger.note({ ...setup, isComplete: false });
-    await apply(plan, { ledger, say, situation });
-    await ledger.note({ ...setup, choices: { ...choices, clusterSettings: {} }, isComplete: true });
-    if (role === 'worker' || request.join !== undefined) return;
-    if ('backup-url' in clusterSettings)
-      say(`\nKeep a copy of ${FILES.backupKey} outside the cluster. No restore works without it.`);
-    say(`\n${describeJoinCommands(await createJoinCommands(choices))}`);
+    if (request.restore === undefined) await setUpMachine(request, { ledger, say });
+    else await restoreAndSetUp(request.restore, request, { ledger, say });
+    if (role === 'master' && !request.isDryRun && (await areControllersPaused()))
+      say("\nThe controllers are paused. When you have acted on the restore's plan, run keelson controllers resume.");
   });
+}
+
+async function restoreAndSetUp(restore: Restore, request: Request, { ledger, say }: Means): Promise<void> {
+  const facts = await inspectMachine(ledger.record, request);
+  if (!isRestored(restore, facts)) {
+    const situation = await situationOf(request, facts, say);
+    const [plan, means] = [planRestore(restore, situation), { ledger, say, situation }];
+    if (request.isDryRun) await perform(trialOf(restore, situation), means);
+    if (!review(plan, { isDryRun: request.isDryRun, say })) return;
+    await ledger.noteRestore(idOf(restore));
+    await apply(plan, means);
+    // Without a master, the setup would create an empty cluster.
+    if (readRecord(MASTER)?.state !== 'member') throw createFailure('the restore was stopped; repeat this command');
+    say('\nSetting up the restored master');
+  }
+  // The first start has stored the shared settings.
+  await setUpMachine({ ...request, restore: undefined, clusterSettings: {} }, { ledger, say });
+}
+
+async function setUpMachine(request: Request, { ledger, say }: Means): Promise<void> {
+  const facts = await inspectMachine(ledger.record, request);
+  const situation = await situationOf(request, facts, say);
+  const { cluster } = situation;
+  say(`  ${request.name} at ${cluster.address}, with Kubernetes ${cluster.release}`);
+  const plan = planSetup(situation);
+  if (!request.installs && plan.findings.some(({ name, level }) => name === 'Programs' && level === 'error'))
+    say(
+      describeStages([
+        { title: '--install would take these steps', steps: installSteps(situation, findLacks(situation)) },
+      ]),
+    );
+  if (!review(plan, { isDryRun: request.isDryRun, say })) return;
+
+  const earlier = ledger.record.setup;
+  const { role, name, mirror, ignored, machineSettings, clusterSettings } = request;
+  const installs = request.installs || earlier?.choices.installs === true;
+  const choices = { role, name, installs, mirror, ignored, machineSettings, clusterSettings };
+  const setup = {
+    choices,
+    cluster,
+    hadContainerd: earlier?.hadContainerd ?? facts.activeUnits.includes('containerd'),
+  };
+  await ledger.note({ ...setup, isComplete: false });
+  await apply(plan, { ledger, say, situation });
+  await ledger.note({ ...setup, choices: { ...choices, clusterSettings: {} }, isComplete: true });
+  if (role === 'worker' || request.join !== undefined) return;
+  if ('backup-url' in clusterSettings)
+    say(`\nKeep a copy of ${FILES.backupKey} outside the cluster. No restore works without it.`);
+  say(`\n${describeJoinCommands(await createJoinCommands(choices))}`);
+}
+
+async function situationOf(request: Request, facts: Facts, say: Say): Promise<Situation> {
+  const fresh = { token: generateToken(MASTER.random), backupKey: randomBytes(32).toString('base64') };
+  return { request, facts, fresh, ...(await surveyCluster(request, facts, say)) };
 }
 
 /** Prints the commands for further machines. Errors: UsageError, ExitError. */
@@ -170,6 +200,8 @@ function perform(step: Step, { ledger, say, situation }: Means): Promise<unknown
       return ledger.remove(step.path);
     case 'run':
       return execute(step.argv, step.journal);
+    case 'keelson':
+      return runVisibly(step, situation?.credentials);
     case 'task':
       assert(situation !== undefined, 'an undo has no tasks');
       return TASKS[step.task].run({ ...situation, ledger, say });

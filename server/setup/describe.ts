@@ -20,6 +20,8 @@ function describeStep(step: Step): readonly string[] {
       return [`remove ${step.path}`];
     case 'run':
       return [step.argv.map(shellWord).join(' ')];
+    case 'keelson':
+      return [['keelson', ...step.args].map(shellWord).join(' ')];
     case 'task':
       return [TASKS[step.task].text];
   }

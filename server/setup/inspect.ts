@@ -3,7 +3,7 @@ import { networkInterfaces, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { Settings } from '../../config/settings.ts';
 import { addressesOf } from '../master/state/derived-settings.ts';
-import { pathsOf, readRecord } from '../master/state/directory.ts';
+import { hasStore, pathsOf, readRecord, restoringFileOf } from '../master/state/directory.ts';
 import { bindOnce } from '../process/preflight.ts';
 import { hashFiles } from './ledger.ts';
 import type { Choices, Facts, SetupRecord, Version } from './model.ts';
@@ -29,7 +29,8 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
     findAdministrator(),
     findBusyPorts(choices),
   ]);
-  const state = readRecord(pathsOf(DATA_DIRECTORY))?.state;
+  const paths = pathsOf(DATA_DIRECTORY);
+  const state = readRecord(paths)?.state;
   return {
     record,
     hashes: hashFiles([...Object.values(FILES), ...Object.keys(record.files), administrator.kubeconfig]),
@@ -53,6 +54,7 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
     hasStaticPods: hasFiles(NODE.manifests),
     isNode: existsSync(NODE.kubeconfig),
     master: state === undefined ? 'none' : state === 'member' ? state : 'starting',
+    hasStore: hasStore(paths) && !existsSync(restoringFileOf(paths)),
     administrator,
   };
 }

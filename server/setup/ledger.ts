@@ -46,9 +46,15 @@ export class Ledger {
 
   /** Records how the machine is set up, or that it no longer is. */
   async note(setup: SetupRecord['setup']): Promise<void> {
-    const { formatVersion, files } = this.#record;
-    await this.#save({ formatVersion, files, ...(setup && { setup }) });
+    const { formatVersion, files, restoring } = this.#record;
+    const isRestoring = restoring !== undefined && setup?.isComplete === false;
+    await this.#save({ formatVersion, files, ...(isRestoring && { restoring }), ...(setup && { setup }) });
     if (setup === undefined && Object.keys(files).length === 0) await rm(this.#path);
+  }
+
+  /** Records the restore that is about to fill the data directory. */
+  noteRestore(restoring: string): Promise<void> {
+    return this.#save({ ...this.#record, restoring });
   }
 
   /** Returns the file's hash, if it exists. Errors: ExitError. */

@@ -4,6 +4,8 @@ export const SETUP_LIMITS = {
   queryMs: 60_000,
   /** A program that downloads, joins or starts a service. */
   commandMs: 15 * 60_000,
+  /** A restore, which downloads the whole store. */
+  restoreMs: 6 * 3_600_000,
   /** Only the end of a program's output is kept. */
   outputChars: 256 * 1024,
   /** The lines of output or of a journal that an error quotes. */

@@ -23,7 +23,19 @@ export interface Request extends Choices {
   readonly address: string | undefined;
   readonly join: { readonly urls: readonly string[]; readonly token: SetupToken } | undefined;
   readonly credentials: Texts | undefined;
+  readonly restore: Restore | undefined;
   readonly isDryRun: boolean;
+}
+
+/** The backup from which a first master gets its cluster. Paths are absolute. */
+export interface Restore {
+  readonly source:
+    | { readonly type: 'archive'; readonly url: string; readonly point: string; readonly timeline: string }
+    | { readonly type: 'snapshot'; readonly file: string };
+  /** The archive's key file, or the snapshot's `pki/`. */
+  readonly keys: string;
+  /** The switches of `keelson server` that only the first start gets. */
+  readonly switches: readonly string[];
 }
 
 /** The cluster, as far as a node depends on it. It has no secrets. */
@@ -43,6 +55,8 @@ export interface SetupRecord {
   readonly formatVersion: 1;
   /** The hashes of the contents that setup gave each file; two while it replaces one. */
   readonly files: Readonly<Record<string, readonly string[]>>;
+  /** Identifies a restore from its beginning until the setup is complete. */
+  readonly restoring?: string;
   /** Absent after an undo. */
   readonly setup?: {
     readonly choices: Choices;
@@ -82,6 +96,8 @@ export interface Facts {
   readonly hasStaticPods: boolean;
   readonly isNode: boolean;
   readonly master: 'none' | 'starting' | 'member';
+  /** Whether the data directory has a complete store. */
+  readonly hasStore: boolean;
   /** The user who has called sudo, or root, with the path of that user's kubeconfig. */
   readonly administrator: { readonly owner: string; readonly kubeconfig: string };
 }
@@ -128,6 +144,8 @@ export type Step =
   | ({ readonly type: 'write' } & FileSpec)
   | { readonly type: 'remove'; readonly path: string }
   | { readonly type: 'run'; readonly argv: readonly string[]; readonly journal?: string }
+  /** Another command of this program. It prints to the terminal; with `isQuiet`, only its errors. */
+  | { readonly type: 'keelson'; readonly args: readonly string[]; readonly isQuiet?: boolean }
   | { readonly type: 'task'; readonly task: Task };
 
 export interface Stage {

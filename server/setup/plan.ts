@@ -17,7 +17,8 @@ import type { Facts, FileSpec, Finding, Plan, Situation, Stage, Step } from './m
 import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
 import { hashOf, isWritable, remove, run, stateOf, task, when, write } from './steps.ts';
 
-const ADD_USER = run(
+/** Creates the user of the services. */
+export const ADD_USER = run(
   'useradd',
   '--system',
   '--user-group',

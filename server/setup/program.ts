@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { shellWord } from '../../base/shell-word.ts';
 import { createFailure } from '../../config/usage-error.ts';
 import { SETUP_LIMITS } from './limits.ts';
+import type { Step, Texts } from './model.ts';
 import { DATA_DIRECTORY } from './places.ts';
 
 /** The path of systemd's services, so that setup finds the programs that they will. */
@@ -35,6 +37,26 @@ export const keelson = (...args: readonly string[]): readonly string[] => [
   ...args,
   `--data-dir=${DATA_DIRECTORY}`,
 ];
+
+/** Runs such a command with further variables, and lets it print to the terminal. Errors: ExitError. */
+export async function runVisibly(
+  { args, isQuiet }: Extract<Step, { type: 'keelson' }>,
+  variables: Texts = {},
+): Promise<void> {
+  const [command = '', ...rest] = keelson(...args);
+  const env = { KEELSON_LOG_LEVEL: 'warn', ...process.env, ...variables };
+  const timeout = SETUP_LIMITS.restoreMs;
+  const child = spawn(command, rest, {
+    env,
+    timeout,
+    cwd: '/',
+    stdio: ['ignore', isQuiet ? 'ignore' : 'inherit', 'inherit'],
+  });
+  const [code] = await once(child, 'exit');
+  // A server exits with 0 when it is stopped.
+  if (child.killed) throw createFailure(`keelson ${args[0]} was stopped after ${timeout / 3_600_000} hours`);
+  if (code !== 0) throw createFailure(`keelson ${args[0]} failed`);
+}
 
 const withoutTokens = (line: string): string => line.replace(/\b(\w{6}\.)[a-z0-9]{16}\b|(keelson\d\.)\S+/g, '$1$2…');
 

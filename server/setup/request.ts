@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { isAbsolute } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 import type { Given } from '../../config/flag.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
 import { rowOf } from '../../config/setting.ts';
@@ -12,7 +12,7 @@ import { requireJoinUrl } from '../master/membership/input.ts';
 import { clusterTopicOf } from '../master/state/settings/topics.ts';
 import { pick } from '../master/state/settings/values.ts';
 import { parseCredentials } from './credentials.ts';
-import type { Choices, Request, Role, Texts } from './model.ts';
+import type { Choices, Request, Restore, Role, Texts } from './model.ts';
 import { parseSetupToken, rejectToken } from './token.ts';
 
 export interface RequestSources {
@@ -26,8 +26,20 @@ export interface RequestSources {
 type SetupFlags = Flags<typeof SETUP_MASTER_FLAGS>;
 
 /** The settings that setup chooses, or that would start the master in another way. */
-const RESERVED = /^(?:init|token|data-dir|config-file|backup-key-file|adopt|restore.*)$/;
+const RESERVED = /^(?:init|token|data-dir|config-file|backup-key-file|adopt)$/;
 const NODE_NAME = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
+
+/** The first flag of a row needs one of the others. */
+const RESTORE_NEEDS = [
+  ['restore', 'backup-url'],
+  ['restore', 'backup-key-file'],
+  ['restore-timeline', 'restore'],
+  ['backup-key-file', 'restore'],
+  ['restore-snapshot', 'pki'],
+  ['give-up-lost-keys', 'restore', 'restore-snapshot'],
+  ['pki', 'restore-snapshot'],
+  ['pause-controllers', 'restore', 'restore-snapshot'],
+] as const;
 
 /** Parses the command line. Errors: UsageError. */
 export async function readRequest(role: Role, given: Given, sources: RequestSources): Promise<Request> {
@@ -47,19 +59,42 @@ export async function readRequest(role: Role, given: Given, sources: RequestSour
     throw new UsageError('only one of --token-file and --backup-credentials-file can be standard input');
   if (role === 'worker' && earlier === undefined && !flags.has('join'))
     throw new UsageError('--join is required; run sudo keelson setup join-commands on a master to get the command');
+  const restore = readRestore(flags);
+  // The settings of an interrupted setup must not override those of a restored cluster.
+  const kept = restore === undefined ? earlier?.clusterSettings : {};
   return {
     role,
+    restore,
     name,
     address,
     installs: flags.get('install'),
     mirror: mirror ?? earlier?.mirror,
     ignored: flags.given('ignore-preflight-errors')?.map((each) => each.toLowerCase()) ?? earlier?.ignored ?? [],
     machineSettings: { ...earlier?.machineSettings, ...pick(settings, (each) => !clusterTopicOf(each)) },
-    clusterSettings: { ...earlier?.clusterSettings, ...pick(settings, (each) => clusterTopicOf(each) !== undefined) },
+    clusterSettings: { ...kept, ...pick(settings, (each) => clusterTopicOf(each) !== undefined) },
     join: await readJoin(role, flags, sources),
     credentials: file === undefined ? undefined : parseCredentials(await read(file, '--backup-credentials-file')),
     isDryRun: flags.get('dry-run'),
   };
+}
+
+function readRestore(flags: SetupFlags): Restore | undefined {
+  for (const [name, ...needed] of RESTORE_NEEDS)
+    if (flags.has(name) && !needed.some((each) => flags.has(each)))
+      throw new UsageError(`--${name} needs --${needed.join(' or --')}`);
+  const [one, other] = (['restore', 'restore-snapshot', 'join'] as const).filter((name) => flags.has(name));
+  if (other !== undefined) throw new UsageError(`--${one} and --${other} cannot be used together`);
+  const switches = (['pause-controllers', 'give-up-lost-keys'] as const).filter((name) => flags.get(name));
+  if (one === 'restore') {
+    const [url, point, timeline] = [flags.get('backup-url'), flags.get(one), flags.get('restore-timeline')];
+    const keys = resolve(flags.get('backup-key-file'));
+    return { source: { type: 'archive', url, point, timeline }, keys, switches };
+  }
+  if (one !== 'restore-snapshot') return undefined;
+  if (flags.has('backup-url'))
+    throw new UsageError('--backup-url: after --restore-snapshot, turn the backup on with keelson config set');
+  const source = { type: 'snapshot', file: resolve(flags.get(one)) } as const;
+  return { source, keys: resolve(flags.get('pki')), switches };
 }
 
 function readSettings(flags: SetupFlags, given: Given): Texts {
@@ -77,8 +112,8 @@ function parseAssignment(word: string): readonly [string, string] {
   if (name === undefined) throw new UsageError('--set must be NAME=VALUE');
   const table = tableOf('master');
   const row = rowOf(table, name);
-  if (name in SETUP_MASTER_FLAGS) throw new UsageError(`--set ${name}: use the flag --${name}`);
   if (RESERVED.test(name)) throw new UsageError(`--set ${name}: keelson setup chooses this setting itself`);
+  if (name in SETUP_MASTER_FLAGS) throw new UsageError(`--set ${name}: use the flag --${name}`);
   if (row === undefined)
     throw new UsageError(`--set: unknown setting "${name}"${suggestion(name, Object.keys(table))}`);
   const isPath = ['file', 'files', 'directory'].includes(row.type);

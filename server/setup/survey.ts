@@ -44,6 +44,7 @@ export async function surveyCluster(request: Request, facts: Facts, say: Say): P
   const earlier = facts.record.setup;
   if (earlier !== undefined && earlier.choices.role !== role)
     throw new UsageError(`this machine is set up as a ${earlier.choices.role}; run sudo keelson setup undo first`);
+  if (request.restore !== undefined) return { cluster: await surveyRestore(request, facts), credentials };
   if (role === 'master' && facts.master !== 'none') return { cluster: await surveyOwn(request, facts), credentials };
   if (role === 'master' && hasStore(pathsOf(DATA_DIRECTORY)))
     throw new UsageError(`${DATA_DIRECTORY} has a store but no master; finish its restore, or move it away`);
@@ -91,12 +92,30 @@ function isOfAnotherCluster({ join }: Request, caPem: string, joinedWith: string
   return join !== undefined && !known.includes(join.token.caHash);
 }
 
+/** Only the restored data has the release and the ranges, so the setup after the restore checks those. */
+async function surveyRestore(request: Request, facts: Facts): Promise<ClusterView> {
+  const url = request.clusterSettings['backup-url'];
+  if (url !== undefined && !(await hasArchive(Settings.of('master', { 'backup-url': url }), request)))
+    throw new UsageError('--backup-url is empty, so there is nothing to restore');
+  const recorded = facts.record.setup?.cluster;
+  const address = request.address ?? recorded?.address ?? defaultAddress(facts);
+  if (recorded?.address === address) return recorded;
+  const { apiUrl } = addressesOf(Settings.of('master', request.machineSettings), address);
+  return { release: defaultRelease(facts), address, ranges: [], apiUrls: [apiUrl] };
+}
+
+function defaultAddress({ networks: [first] }: Facts): string {
+  if (first === undefined) throw new UsageError('this machine has no address that other machines can reach');
+  return first.replace(/\/.*/, '');
+}
+
+const defaultRelease = ({ versions }: Facts): ClusterView['release'] =>
+  RELEASES.find((release) => release === versions.kubelet?.join('.')) ?? NEWEST_RELEASE;
+
 async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
-  const address = request.address ?? facts.networks[0]?.replace(/\/.*/, '');
-  if (address === undefined) throw new UsageError('this machine has no address that other machines can reach');
-  const installed = RELEASES.find((release) => release === facts.versions.kubelet?.join('.'));
+  const address = request.address ?? defaultAddress(facts);
   const settings = Settings.of('master', {
-    [RELEASE_FLAG]: installed ?? NEWEST_RELEASE,
+    [RELEASE_FLAG]: defaultRelease(facts),
     ...request.machineSettings,
     ...bootstrapSettings(request),
   }).without(['backup-key-file']);

@@ -12,9 +12,11 @@ import { nodeHost } from '../host/node.ts';
 import { createIdleTimer, pollUntil } from '../host/wait.ts';
 import { parsePresharedToken } from '../master/membership/preshared-token.ts';
 import { listFor } from '../master/membership/token-commands.ts';
+import { CONTROLLERS_PAUSE } from '../master/recovery/pause.ts';
 import { apiOf, CONFLICT, NOT_FOUND } from '../master/state/admin-api.ts';
 import { MASTER_REQUEST } from '../master/state/limits.ts';
 import { RELEASE_FLAG } from '../master/state/settings/release.ts';
+import { onStore } from '../master/state/store-client.ts';
 import type { Observation } from '../master/status/observation.ts';
 import { bootstrapSettings, CONTROL_PLANE, joinConfig, MASTER_TAINT } from './contents.ts';
 import { hasFiles, readIfAny } from './inspect.ts';
@@ -101,7 +103,14 @@ function labelNode({ request, say }: Context): Promise<void> {
   });
 }
 
+/** Reports whether this machine's master is known to have paused controllers. */
+export const areControllersPaused = (): Promise<boolean> =>
+  onStore(MASTER, '', async (kv) => (await CONTROLLERS_PAUSE.read(kv)).revision > 0).catch(() => false);
+
 async function awaitNode({ request: { name, role }, say }: Context): Promise<void> {
+  // Nothing would create or replace the node's critical Pods.
+  if (role === 'master' && (await areControllersPaused()))
+    return say(`\nThe master ${name} is ready.\nIts node gets new Pods when the controllers are resumed.`);
   const idleMs = createIdleTimer(nodeHost.clock);
   let lacksPlugin = false;
   await waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, unit: 'kubelet' }, async () => {
@@ -114,7 +123,7 @@ async function awaitNode({ request: { name, role }, say }: Context): Promise<voi
     return lacksPlugin ? undefined : awaited;
   });
   say(
-    `\nThe ${role} ${name} ${lacksPlugin ? 'has joined. It becomes ready when you install a network plugin' : 'is ready'}.`,
+    `\nThe ${role} ${name} ${lacksPlugin ? 'has joined. It becomes ready when you install a network plugin, or resume paused controllers' : 'is ready'}.`,
   );
 }
 

@@ -60,8 +60,8 @@ test('three masters are destroyed under load, and one command restores the contr
   for (const { dataDir } of old) await rm(dataDir, { recursive: true });
 
   await reader.configure(blank, { init: true });
-  const steps = { on: blank, only: /^sudo keelson/ };
-  const restored = await reader.follow('backup/recovery.md#From the archive', steps);
+  const steps = { on: blank };
+  const restored = await reader.follow('reference/without-setup.md#Restore the archive', steps);
   assert.equal((await stat(join(blank.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
   const stored = new Set((await output(blank.kubectl('get configmaps -o name'))).split('\n'));
   const lost = load.acknowledged().filter((name) => !stored.has(`configmap/${name}`));

@@ -39,6 +39,7 @@ const BLANK: Facts = {
   hasStaticPods: false,
   isNode: false,
   master: 'none',
+  hasStore: false,
   administrator: { owner: '0:0', kubeconfig: '/root/.kube/config' },
 };
 

@@ -59,11 +59,17 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     await reader.follow(`${RECOVERY}#From the archive`);
     const joiners = IS_RELEASE_RUN ? [m2, m3] : [];
     for (const machine of joiners) await join(machine);
+    await resumeControllers();
     await reader.follow('backup/snapshots.md#Save');
     await Promise.all([m1, ...joiners].map(setAside));
     await reader.follow(`${RECOVERY}#From a snapshot`);
     for (const machine of [m2, m3]) await join(machine);
+    await resumeControllers();
   });
+
+  function resumeControllers(): Promise<void> {
+    return reader.follow(`${RECOVERY}#Resume the controllers`);
+  }
 
   async function reinstall(machine: SystemdMachine): Promise<void> {
     await machine.powerOff();

@@ -1,0 +1,69 @@
+/** Plans the restore that precedes the setup of a master. It does no I/O. */
+
+import { conflict } from './checks.ts';
+import type { Facts, Plan, Restore, Situation, Step, Texts } from './model.ts';
+import { DATA_DIRECTORY, FILES } from './places.ts';
+import { ADD_USER, planSetup } from './plan.ts';
+import { hashOf, remove, run, when } from './steps.ts';
+
+/** Returns the text by which the record recognizes a repeated restore. */
+export const idOf = ({ source }: Restore): string => hashOf(JSON.stringify(source));
+
+/** Reports whether an earlier run of the same command has completed the restore, and failed later. */
+export const isRestored = (restore: Restore, facts: Facts): boolean =>
+  facts.master === 'member' && facts.record.restoring === idOf(restore);
+
+/** Returns the steps to a restored master that has started once, with the findings of the setup that follows. */
+export function planRestore(restore: Restore, situation: Situation): Plan {
+  const { facts, request } = situation;
+  // `keelson server --restore` itself replaces a point that it has rejected.
+  const hasData = facts.master !== 'none' || (facts.hasStore && restore.source.type === 'snapshot');
+  const isOccupied = hasData && facts.record.restoring !== idOf(restore) && !request.isDryRun;
+  // An interrupted setup leaves a configuration that would create or join another cluster.
+  const leftovers = when(FILES.token in facts.hashes, FILES.config, FILES.token);
+  const hashes = Object.fromEntries(Object.entries(facts.hashes).filter(([path]) => path !== FILES.token));
+  const steps = [
+    ...when(!facts.hasServiceUser, ADD_USER),
+    ...when(facts.activeUnits.includes('keelson-server'), run('systemctl', 'stop', 'keelson-server')),
+    ...leftovers.map(remove),
+    ...when(!facts.hasStore, ...snapshotSteps(restore, { isDryRun: false })),
+    serverStep(restore, situation, '--exit-when-ready'),
+  ];
+  return {
+    findings: [
+      ...conflict(
+        'Data',
+        isOccupied,
+        `${DATA_DIRECTORY} has data; if the cluster is lost, stop every master and set its data aside (docs/backup/recovery.md)`,
+      ),
+      ...planSetup({ ...situation, facts: { ...facts, hashes, master: 'member' } }).findings,
+    ],
+    stages: [{ title: 'Restoring the cluster', steps }],
+  };
+}
+
+/** Returns the command that prints the restore's own plan, and changes nothing. */
+export const trialOf = (restore: Restore, situation: Situation): Step =>
+  snapshotSteps(restore, { isDryRun: true })[0] ?? serverStep(restore, situation, '--dry-run');
+
+function snapshotSteps({ source, keys }: Restore, { isDryRun }: { readonly isDryRun: boolean }): readonly Step[] {
+  if (source.type !== 'snapshot') return [];
+  const args = ['snapshot', 'restore', source.file, `--pki=${keys}`, ...when(isDryRun, '--dry-run')];
+  // The first start prints the plan that counts.
+  return [{ type: 'keelson', args, isQuiet: !isDryRun }];
+}
+
+function serverStep({ source, keys, switches }: Restore, situation: Situation, mode: string): Step {
+  const { request, cluster } = situation;
+  const settings: Texts = {
+    ...(source.type === 'snapshot' ? { init: 'true' } : { restore: source.point, 'backup-key-file': keys }),
+    ...(source.type === 'archive' && source.timeline !== '' && { 'restore-timeline': source.timeline }),
+    ...Object.fromEntries(switches.map((name) => [name, 'true'])),
+    name: request.name,
+    'advertise-address': cluster.address,
+    ...request.machineSettings,
+    ...request.clusterSettings,
+  };
+  const flags = Object.entries(settings).map(([name, text]) => `--${name}=${text}`);
+  return { type: 'keelson', args: ['server', ...flags, mode] };
+}
