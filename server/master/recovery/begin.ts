@@ -51,7 +51,7 @@ export async function beginAtStart(
       scratch: machine.root,
       record,
       given: isRestored ? given : undefined,
-      pausesControllers: given.get('pause-controllers'),
+      pausesControllers: given.get('pause-controllers') || lineage?.pending?.pausesControllers,
     };
     const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
     const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;
