@@ -125,5 +125,6 @@ function statusOf(member: LocalMember): Extract<PeerResult, { case: 'memberStatu
     commandFormat: member.format,
     hasShortage: member.shortage !== undefined,
     fitness: member.fitness.report(),
+    lastUpload: member.replica.lastUpload,
   };
 }

@@ -31,6 +31,8 @@ export interface ReplicaFollower {
   applied(entry: Entry): void;
   /** Called when a snapshot has replaced the machine. */
   replaced(): void;
+  /** Returns the name under which it has last stored entries, or ''. Peers find it in the member's status. */
+  lastUpload?(): string;
 }
 
 /** This member's copy of the store: the state machine, its backend, and the queue of entries to apply. */
@@ -63,6 +65,11 @@ export class Replica {
   /** The newest compact revision with no compaction steps left. A freshly restored machine has none left in memory. */
   get compactedTo(): Revision {
     return this.#compactedTo;
+  }
+
+  /** See `ReplicaFollower`. */
+  get lastUpload(): string {
+    return this.#follower?.lastUpload?.() ?? '';
   }
 
   /** Sets the one follower, which sees every change from now on. */

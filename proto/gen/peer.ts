@@ -2091,8 +2091,9 @@ export interface PeerMemberStatus {
   readonly commandFormat: number;
   readonly hasShortage: boolean;
   readonly fitness: PeerFitness | undefined;
+  readonly lastUpload: string;
 }
-export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false, fitness: undefined };
+export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false, fitness: undefined, lastUpload: '' };
 export function encodePeerMemberStatus(message: PeerMemberStatus): Uint8Array {
   return encode(message, writePeerMemberStatus);
 }
@@ -2116,8 +2117,9 @@ export function writePeerMemberStatus(w: Writer, m: PeerMemberStatus): void {
     writePeerFitness(w, m.fitness);
     w.close(start);
   }
+  if (m.lastUpload !== '') w.text(106, m.lastUpload);
 }
-const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
 export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let memberId = 0n;
   let leader = 0n;
@@ -2131,6 +2133,7 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let commandFormat = 0;
   let hasShortage = false;
   let fitness: PeerFitness | undefined;
+  let lastUpload = '';
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2172,11 +2175,14 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
         r.leave(outer);
         break;
       }
+      case 106:
+        lastUpload = r.text();
+        break;
       default:
         r.skip(tag, 'PeerMemberStatus', KNOWN_PEER_MEMBER_STATUS);
     }
   }
-  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage, fitness };
+  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage, fitness, lastUpload };
 }
 
 export interface PeerFitness {
