@@ -17,6 +17,7 @@ import type { Informer } from '../kubernetes/informer.ts';
 import { cacheOf, checkRejected, SECRETS_PATH } from './clients.ts';
 import { apiUrlOf, type Box } from './lab.ts';
 import { type Life, RETENTION, withStore } from './life.ts';
+import { checkVolumes } from './volumes.ts';
 
 interface Secret {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
@@ -39,6 +40,7 @@ export async function checkHealthy(life: Life, informers: readonly Informer[]): 
     return faults.length === 0;
   });
   for (const fault of faults) life.lab.fail(`the status is clean, but ${fault}`);
+  await checkVolumes(life, life.prng.pick(boxes));
   const { code, output, message } = await life.run(['backup verify']);
   if (code !== 0) life.lab.fail(`the archive does not restore: ${message} ${output}`);
 }
@@ -64,8 +66,7 @@ async function checkMaster(life: Life, box: Box, informers: readonly Informer[])
     .map(({ paths }) => ({ keys: readAuthorities(paths), settings: readCopy(paths)?.settings }));
   const [ca, values] = [own?.keys['ca.crt'] ?? '', own?.settings?.values ?? {}];
   const retention = textIn(values, RETENTION).replace(/h.*/, 'h');
-  // Masters that reach the archive only after a recovery take no settings from it.
-  const isRetentionKept = lab.hasArchiveFailed || promises.retentions.includes(retention);
+  const isRetentionKept = promises.retentions.includes(retention);
   const faults = {
     [`has lost ${lost.map(({ name, revision }) => `${name}@${revision}`)}`]: lost.length > 0,
     "differs from an informer's cache": informers.some((informer) => cacheOf(informer).join() !== listed.join()),

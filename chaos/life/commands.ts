@@ -26,6 +26,8 @@ export const COMMANDS = {
   'secrets rotate': DRAWN,
   'certs rotate': DRAWN,
   'certs revoke': DRAWN,
+  'backup forget': DRAWN,
+  'controllers resume': DRAWN,
   'backup now': DRAWN,
   'backup prune': DRAWN,
   'backup remove': DRAWN,

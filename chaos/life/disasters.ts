@@ -7,6 +7,7 @@ import { revokeAdmin } from './credentials.ts';
 import type { Box } from './lab.ts';
 import { type Life, recordOf } from './life.ts';
 import { reinstall, START_MS } from './membership.ts';
+import { checkVolumes } from './volumes.ts';
 
 /** Waits until the status shows that the archive has all promises so far, and reports whether it does. */
 export async function awaitArchive(life: Life): Promise<boolean> {
@@ -43,8 +44,11 @@ export async function restore(
   { box, run }: { readonly box: Box; readonly run: Life['run'] },
 ): Promise<Life['writes']> {
   const { prng, archived } = life;
+  const isArchived = ({ revision }: { readonly revision: number }): boolean =>
+    revision > life.archivedSince && revision <= archived.revision;
+  const rescue = life.rescued.findLast((each) => each.epoch === life.epoch && isArchived(each));
   const writes = await loseCluster(life);
-  const points = writes.filter(({ revision }) => revision <= archived.revision);
+  const points = rescue === undefined ? writes.filter(isArchived) : [rescue];
   // The earliest points precede the most changes.
   const earlier = prng.chance(0.7) ? points[Math.floor(points.length * prng.unit() ** 5)] : undefined;
   const attempt = async (point: number | undefined): Promise<boolean> => {
@@ -59,6 +63,7 @@ export async function restore(
       : point
         ? { restore: String(point) }
         : { restore: 'latest', 'restore-timeline': timeline };
+    if (prng.chance(0.3)) box.flags = { ...box.flags, 'pause-controllers': 'true' };
     return startSuccessor(life, [box]);
   };
   // An earlier point may have been pruned, or be in several timelines.
@@ -66,6 +71,7 @@ export async function restore(
   const isRejected = box.exit?.code === EXIT.usage && box.exit.message.includes('timeline') && !hasStore(box.paths);
   if (earlier && !isEarlier && !isRejected) failToStart(life, [box]);
   if (!isEarlier && !(await attempt(undefined))) failToStart(life, [box]);
+  if (isEarlier && rescue && !box.output.includes(rescue.name)) life.lab.fail(`the plan omits the volume ${rescue.name}`);
   keepUpTo(life, writes, isEarlier ? earlier.revision : archived.revision);
   return writes;
 }
@@ -147,7 +153,9 @@ export async function startSuccessor(life: Life, boxes: readonly Box[]): Promise
   const isDecided = (): boolean => boxes.some(({ isReady }) => isReady) || !boxes.some(({ isActive }) => isActive);
   if (!(await life.until(30_000, isDecided))) life.lab.heal({ disturbsSteps: false });
   await life.until(START_MS, isDecided);
-  return boxes.some(({ isReady }) => isReady);
+  const ready = boxes.find(({ isReady }) => isReady);
+  if (ready !== undefined) await checkVolumes(life, ready);
+  return ready !== undefined;
 }
 
 /** Fails the life with the exit messages of these masters. */

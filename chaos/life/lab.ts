@@ -17,8 +17,6 @@ export interface Lab {
   readonly archiveUrl: string;
   /** A lab without them plays no episodes. */
   readonly controls?: Controls;
-  /** Whether the archive has failed at any time. */
-  readonly hasArchiveFailed: boolean;
   /** Carries the administrator's calls to the API servers of the boxes that are not `isReplaced`. */
   readonly transport: Transport;
   send: Host['send'];

@@ -63,6 +63,10 @@ export class Life {
   hasRotated = false;
   /** The archive that the cluster should use. */
   archiveUrl: string;
+  /** That archive may lack the points up to this revision. */
+  archivedSince = 0;
+  /** The volumes that the operator has retained, each with a revision at which it was about to be destroyed. */
+  readonly rescued: { readonly name: string; readonly revision: number; readonly epoch: number }[] = [];
   #names = 0;
 
   constructor(lab: Lab, prng: Prng) {

@@ -75,6 +75,7 @@ export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
   'rotate-cas': printed('certs rotate --ca'),
   'rotate-certificates': printed('certs rotate', (life, on, line) => life.run(line, { on })),
   'finish-upgrade': printed('upgrade --to'),
+  'resume-controllers': printed('controllers resume'),
   'back-up': printed('backup now'),
   restart: { words: /restart it/, perform: (_, box) => box.powerOff().then(() => box.start()) },
   start: {

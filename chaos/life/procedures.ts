@@ -6,7 +6,7 @@ import { gateProblems } from '../../config/apiserver/kube-gates.ts';
 import { readIntactCopy } from '../../server/master/state/settings/copy.ts';
 import { releaseIn } from '../../server/master/state/settings/release.ts';
 import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
-import { recover, restore, restoreSnapshot, resume } from './disasters.ts';
+import { awaitArchive, recover, restore, restoreSnapshot, resume } from './disasters.ts';
 import { rotateSecrets } from './encryption.ts';
 import { returnOldMasters } from './episodes/old-masters.ts';
 import { recoverMinority, tryRestore } from './episodes/second-cluster.ts';
@@ -15,6 +15,8 @@ import { useWrongMachine } from './episodes/wrong-machine.ts';
 import type { Box, Result } from './lab.ts';
 import { type Life, type Promises, RETENTION, succeeds } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
+import { rescueVolume } from './volumes.ts';
+import { moveArchive, restoreWithoutArchive } from './episodes/archives.ts';
 
 /**
  * Reports whether it was completed, as opposed to rejected, interrupted or left with nothing to do. `run` runs its main
@@ -61,6 +63,7 @@ export const CHANGES = {
     if (id !== undefined) await life.run(['token delete', id]);
     return isRevoked;
   },
+  'rescue-volume': rescueVolume,
   prune: async (life, run) => {
     await life.run(['backup now', TIMEOUT]);
     return succeeds(run(['backup prune', '--keep-all=1s', '--keep-daily=0', '--keep-monthly=0']));
@@ -70,6 +73,7 @@ export const CHANGES = {
 /** The procedures that switch all masters off, and so interrupt all others. The life fails if no successor starts. */
 export const DISASTERS = {
   restore: async (life, run) => {
+    if (life.prng.chance(0.3) && (await rescueVolume(life))) await awaitArchive(life);
     if (life.prng.chance(0.25)) await restoreSnapshot(life, run);
     else await restore(life, { box: life.prng.pick(life.lab.boxes.slice(0, life.wanted.size)), run });
     return true;
@@ -103,6 +107,8 @@ export const EPISODES = {
   'recover-minority': episode(recoverMinority),
   'old-masters-return': episode(returnOldMasters),
   'wrong-machine': episode(useWrongMachine),
+  'move-archive': episode(moveArchive),
+  'restore-without-archive': episode(restoreWithoutArchive),
 } satisfies Record<string, Procedure>;
 
 export const PROCEDURES: Readonly<Record<ProcedureName, Procedure>> = { ...CHANGES, ...DISASTERS, ...EPISODES };

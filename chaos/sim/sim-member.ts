@@ -49,8 +49,6 @@ export interface SimProcess {
   readonly network: Network;
   readonly io: MemberIo;
   startMember(config: Partial<MemberConfig>): Promise<ActiveRun>;
-  /** Deletes the directory and the database of a member that has stopped. */
-  discard(dataDir: string): Promise<void>;
 }
 
 export interface SimMemberOptions {
@@ -332,10 +330,6 @@ export class SimMember {
       network: io.network,
       io,
       startMember: (config) => this.#startMember(run, { ...io, backends: this.#backends }, config),
-      discard: async (dataDir) => {
-        await io.disk.removeTree(dataDir);
-        this.#storage = { ...this.#newStorage(), disk: this.disk };
-      },
     };
     try {
       await (this.program?.(process) ?? process.startMember({}));

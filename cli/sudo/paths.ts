@@ -32,7 +32,7 @@ export function directoryOf(command: Command, place: Place, master: () => string
     reader: () => masterUnless(url),
     server: () => given ?? master(),
     restore: () => (has('snapshot-file') ? undefined : masterUnless(!has('pki'))),
-    archive: () => (url.startsWith('file:///') ? fileURLToPath(url) : undefined),
+    archive: () => (url.startsWith('file:///') ? fileURLToPath(url) : masterUnless(url)),
     none: () => undefined,
     caller: () => undefined,
   };

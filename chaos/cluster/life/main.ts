@@ -41,7 +41,7 @@ async function call<T>({ url }: HttpCall, send: (transport: Transport) => Promis
 const violation = await new Promise<string | undefined>((fail) => {
   const { clock, send, connect } = nodeHost;
   const lab: Lab = {
-    ...{ clock, send, connect, boxes, note, fail, archiveUrl, faults: {}, hasArchiveFailed: false },
+    ...{ clock, send, connect, boxes, note, fail, archiveUrl, faults: {} },
     transport: {
       exchange: (request) => call(request, (transport) => transport.exchange(request)),
       lines: (request, onLine) => call(request, (transport) => transport.lines(request, onLine)),

@@ -44,12 +44,11 @@ function createLab(site: Site): Lab {
       server: box && site.listeners.has(host) ? observer.servers.get(box) : undefined,
     };
   };
-  const lab: Lab & { hasArchiveFailed: boolean } = {
+  return {
     clock,
     boxes,
     archiveUrl: 'file:///archive',
     controls: createControls(site),
-    hasArchiveFailed: false,
     transport: new SimTransport(world.clock, prng, stationAt),
     faults: {
       isolate: ({ address }) => {
@@ -67,7 +66,6 @@ function createLab(site: Site): Lab {
         ),
       'kill the API server of': (box) => observer.servers.get(box)?.run.kill(),
       'fail the archive of all and': () => {
-        lab.hasArchiveFailed = true;
         site.buckets.faults.failed = prng.pick([0.1, 1]);
       },
       'let another store accept only the CAs of': (box) => {
@@ -92,7 +90,6 @@ function createLab(site: Site): Lab {
     note: (line) => site.note(() => line),
     fail: (text) => world.violations.push(text),
   };
-  return lab;
 }
 
 const createControls = (site: Site): Controls => ({

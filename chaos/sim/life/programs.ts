@@ -31,6 +31,8 @@ import { masterLeaves } from '../../../server/master/state/keys/credentials.ts';
 import { assertCanSign, readPair } from '../../../server/master/state/keys/leaves.ts';
 import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
 import { readCopy } from '../../../server/master/state/settings/copy.ts';
+import { forgetArchives } from '../../../server/master/backup/forget.ts';
+import { resumeControllers } from '../../../server/master/recovery/pause.ts';
 import { onStore } from '../../../server/master/state/store-client.ts';
 import { findProblems } from '../../../server/master/status/diagnose.ts';
 import { observeCluster } from '../../../server/master/status/gather.ts';
@@ -104,6 +106,8 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
     const settings = { ...restoreSettings(new Map([['data-dir', machine.root]])), pki: flag('pki') ?? '' };
     describePlan(await restoreMasterSnapshot(first, settings, machine)).forEach(say);
   },
+  'controllers resume': ({ machine }) => resumeControllers(machine),
+  'backup forget': ({ machine, say }) => forgetArchives(machine, { ...FOR_REAL, say }),
   'backup now': ({ machine }) =>
     onStore(machine, 'cannot request a base', (kv) => requestBase(kv, { ...machine, timeoutMs: TIMEOUT_MS })),
   'backup prune': (invoked) =>
