@@ -71,7 +71,8 @@ export async function restore(
   const isRejected = box.exit?.code === EXIT.usage && box.exit.message.includes('timeline') && !hasStore(box.paths);
   if (earlier && !isEarlier && !isRejected) failToStart(life, [box]);
   if (!isEarlier && !(await attempt(undefined))) failToStart(life, [box]);
-  if (isEarlier && rescue && !box.output.includes(rescue.name)) life.lab.fail(`the plan omits the volume ${rescue.name}`);
+  if (isEarlier && rescue && !box.output.includes(rescue.name))
+    life.lab.fail(`the plan omits the volume ${rescue.name}`);
   keepUpTo(life, writes, isEarlier ? earlier.revision : archived.revision);
   return writes;
 }

@@ -8,6 +8,7 @@ import { releaseIn } from '../../server/master/state/settings/release.ts';
 import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
 import { awaitArchive, recover, restore, restoreSnapshot, resume } from './disasters.ts';
 import { rotateSecrets } from './encryption.ts';
+import { moveArchive, restoreWithoutArchive } from './episodes/archives.ts';
 import { returnOldMasters } from './episodes/old-masters.ts';
 import { recoverMinority, tryRestore } from './episodes/second-cluster.ts';
 import type { Episode } from './episodes/sides.ts';
@@ -16,7 +17,6 @@ import type { Box, Result } from './lab.ts';
 import { type Life, type Promises, RETENTION, succeeds } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
 import { rescueVolume } from './volumes.ts';
-import { moveArchive, restoreWithoutArchive } from './episodes/archives.ts';
 
 /**
  * Reports whether it was completed, as opposed to rejected, interrupted or left with nothing to do. `run` runs its main

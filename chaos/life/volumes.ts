@@ -19,14 +19,15 @@ export async function rescueVolume(life: Life): Promise<boolean> {
   const claim = await create<PersistentVolumeClaim>(CLAIMS, { resources: { requests: SIZE }, volumeName: name });
   const volume =
     claim &&
-    (await create(VOLUMES, {
+    (await create<PersistentVolume>(VOLUMES, {
       capacity: SIZE,
       csi: { driver: 'disks.example.com', volumeHandle: name },
       claimRef: { namespace: 'default', name, uid: claim.metadata.uid },
       persistentVolumeReclaimPolicy: 'Delete',
     }));
   // Its finalizer keeps the claim, as while a Pod still uses it.
-  const deleted = volume && (await callApi<PersistentVolumeClaim>(life, box, { method: 'DELETE', path: `${CLAIMS}/${name}` }));
+  const deleted =
+    volume && (await callApi<PersistentVolumeClaim>(life, box, { method: 'DELETE', path: `${CLAIMS}/${name}` }));
   if (!deleted) return false;
   await life.pause(5000);
   const body = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };

@@ -11,7 +11,11 @@ import { say } from './output.ts';
 import { addPlanOutput } from './plan-output.ts';
 
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'check and report, but change nothing' } } as const;
-const RESUME_FLAGS = { ...MASTER_DIRECTORY_FLAG, ...DRY_RUN };
+const RESUME_FLAGS = {
+  ...MASTER_DIRECTORY_FLAG,
+  ...DRY_RUN,
+  'pause-controllers': { type: 'switch', help: 'pause the controllers until keelson controllers resume' },
+} as const;
 const RECOVER_FLAGS = {
   ...RESUME_FLAGS,
   force: { type: 'switch', help: 'UNSAFE: skip the check that the other masters have stopped writing to the archive' },
@@ -67,7 +71,11 @@ export function recoverCommand(): Command {
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const flags = parseFlags(RECOVER_FLAGS, given);
-    const options = { isDryRun: flags.get('dry-run'), isForced: flags.get('force') };
+    const options = {
+      isDryRun: flags.get('dry-run'),
+      isForced: flags.get('force'),
+      pausesControllers: flags.get('pause-controllers'),
+    };
     const { recoverMaster } = await import('../../server/master/recovery/recover.ts');
     await print(await recoverMaster(await localMachine(masterDirectory(given)), options));
   });
@@ -83,8 +91,9 @@ export function resumeCommand(): Command {
   const given = addSettings(command, RESUME_FLAGS);
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const isDryRun = parseFlags(RESUME_FLAGS, given).get('dry-run');
+    const flags = parseFlags(RESUME_FLAGS, given);
+    const options = { isDryRun: flags.get('dry-run'), pausesControllers: flags.get('pause-controllers') };
     const { resumeMaster } = await import('../../server/master/recovery/resume.ts');
-    await print(await resumeMaster(await localMachine(masterDirectory(given)), { isDryRun }));
+    await print(await resumeMaster(await localMachine(masterDirectory(given)), options));
   });
 }

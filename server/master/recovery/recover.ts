@@ -15,15 +15,20 @@ import { copyStore, withIsolatedMember } from './isolated-member.ts';
 import type { GenerationPlan } from './plan.ts';
 import { planForDirectory } from './prepare.ts';
 
+interface RecoverOptions {
+  readonly isDryRun: boolean;
+  /** Skips the check that the cluster has stopped writing to its archive. */
+  readonly isForced?: boolean;
+  readonly pausesControllers?: boolean;
+}
+
 /**
  * Turns a stopped master into the only member of its cluster, keeping its data and credentials.
  * Errors: UsageError if it is running or has no data; ExitError if another master responds, or the
  * cluster writes to its archive.
  */
-export async function recoverMaster(
-  machine: MasterMachine,
-  { isDryRun, isForced = false }: { readonly isDryRun: boolean; readonly isForced?: boolean },
-): Promise<Outcome> {
+export async function recoverMaster(machine: MasterMachine, options: RecoverOptions): Promise<Outcome> {
+  const { isDryRun, isForced } = options;
   const record = requireRecord(machine);
   if (record.state === 'joining' || !hasStore(machine))
     throw new UsageError(
@@ -42,14 +47,13 @@ export async function recoverMaster(
       await ensureLeaves(masterLeaves(machine, { apiHosts: [], storeHosts }), machine);
     }
     await assertNoneResponds({ machine, record });
-    const check = async (master: StoppedMaster) => isForced || assertNoneWrites(master);
     if (isDryRun) {
       const line = `would make ${record.name} the only master; the others could not return with their data`;
-      return { summary: summarizePlan(await planOnCopy({ machine, record }, check)), lines: [line] };
+      return { summary: summarizePlan(await planOnCopy({ machine, record }, options)), lines: [line] };
     }
-    await check({ machine, record });
+    if (!isForced) await assertNoneWrites({ machine, record });
     const action = { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } } as const;
-    const plan = await runAudited(machine, action, () => recover({ machine, record }));
+    const plan = await runAudited(machine, action, () => recover({ machine, record }, options));
     // The master announces its generation again when it runs.
     await announce(plan, machine).catch(() => undefined);
     const line = `${record.name} is now the only master. Start it as usual, then join the others with empty directories.`;
@@ -59,24 +63,31 @@ export async function recoverMaster(
 
 const planOnCopy = (
   { machine, record }: StoppedMaster,
-  check: (copy: StoppedMaster) => Promise<unknown>,
+  { isForced, pausesControllers }: RecoverOptions,
 ): Promise<GenerationPlan> =>
   machine.withScratch(async (scratch) => {
     const copy = { machine: await copyStore(machine, scratch), record };
-    await check(copy);
+    if (!isForced) await assertNoneWrites(copy);
     return withIsolatedMember({ ...copy, forceNewCluster: true }, async (member) =>
-      planForDirectory(await member.view(), { host: machine, kind: 'recovery', pki: machine.pki, record, scratch }),
+      planForDirectory(await member.view(), {
+        host: machine,
+        kind: 'recovery',
+        pki: machine.pki,
+        record,
+        scratch,
+        pausesControllers,
+      }),
     );
   });
 
-async function recover(master: StoppedMaster): Promise<GenerationPlan> {
+async function recover(master: StoppedMaster, { pausesControllers }: RecoverOptions): Promise<GenerationPlan> {
   const { machine } = master;
   const { lineage: before, others, name, peerUrl } = master.record;
   // After an interruption, the next start finishes the recovery.
-  const pending = { formerUrls: [...(before?.pending?.formerUrls ?? []), ...others] };
+  const pending = { formerUrls: [...(before?.pending?.formerUrls ?? []), ...others], pausesControllers };
   const record = await writeRecord(machine, { ...master.record, lineage: { ...before, pending } });
   return withIsolatedMember({ machine, record, forceNewCluster: true }, async (member) => {
-    const options = { host: machine, pki: machine.pki, scratch: machine.root, record };
+    const options = { host: machine, pki: machine.pki, scratch: machine.root, record, pausesControllers };
     const plan = await planForDirectory(await member.view(), { ...options, kind: 'recovery' });
     const lineage = await applyPlan(plan, { machine, record, member });
     await writeRecord(machine, { ...record, lineage, others: [], peers: `${name}=${peerUrl}` });

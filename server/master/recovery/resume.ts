@@ -1,4 +1,5 @@
 import { StoreError } from '../../../base/store-error.ts';
+import { storePrefix } from '../../../config/apiserver/options.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { unmarkRemoved } from '../../../member/start/removed.ts';
 import { CALL } from '../../host/limits.ts';
@@ -11,27 +12,33 @@ import { hasStore, type MasterMachine, type MasterRecord, whileStopped, writeRec
 import { describeGeneration, FIRST, hasBegun } from '../state/generation/generation.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
 import { type Master, updateRecord } from '../state/master.ts';
-import type { Records } from '../state/store.ts';
+import { commit, type Records } from '../state/store.ts';
 import { placeTrust } from './begin.ts';
 import { commitPlan, type WritableStore } from './commit.ts';
-import { type Outcome, summarizePlan } from './describe.ts';
+import { describePlan, type Outcome, summarizePlan } from './describe.ts';
 import { copyStore, withIsolatedMember } from './isolated-member.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
+import { pauseWrites } from './pause.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';
 import { readerOf, readRecords, viewOf } from './point.ts';
 import { planForDirectory } from './prepare.ts';
 import { areAheadOf } from './trust.ts';
 
+interface ResumeOptions {
+  readonly isDryRun: boolean;
+  readonly pausesControllers?: boolean | undefined;
+}
+
 /**
  * Makes a stopped master succeed the generations that have replaced it. The store needs a quorum, so `completeResume`
  * does the rest. Errors: UsageError; ExitError.
  */
-export function resumeMaster(machine: MasterMachine, { isDryRun }: { readonly isDryRun: boolean }): Promise<Outcome> {
+export function resumeMaster(machine: MasterMachine, { isDryRun, pausesControllers }: ResumeOptions): Promise<Outcome> {
   return whileStopped(machine, async (record) => {
     if (!hasStore(machine))
       throw new UsageError(`--data-dir: ${machine.store} is missing, so there is nothing to resume`);
     const { plan, wasMarked } = await machine.withScratch(async (scratch) =>
-      planResume(isDryRun ? await copyStore(machine, scratch) : machine, { record, scratch }),
+      planResume(isDryRun ? await copyStore(machine, scratch) : machine, { record, scratch, pausesControllers }),
     );
     const replaced = [...new Set(plan.successors.map(describeGeneration))].join(' and ');
     // A master that has followed its resumed peers may still lack their keys.
@@ -45,7 +52,7 @@ export function resumeMaster(machine: MasterMachine, { isDryRun }: { readonly is
     await runAudited(machine, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
       const { firstRevision: revision, ...generation } = plan.generation;
       await placeTrust(plan, machine);
-      const resumed = isOnEtcd(record.adoption) ? undefined : { revision };
+      const resumed = isOnEtcd(record.adoption) ? undefined : { revision, pausesControllers };
       await writeRecord(machine, { ...record, lineage: { generation, resumed } });
     });
     const lines = [
@@ -72,12 +79,12 @@ function describeRefusal(name: string, { evidence }: GenerationPlan): string {
 
 async function planResume(
   machine: MasterMachine,
-  { record, scratch }: { readonly record: MasterRecord; readonly scratch: string },
+  options: Pick<ResumeOptions, 'pausesControllers'> & { readonly record: MasterRecord; readonly scratch: string },
 ): Promise<{ readonly plan: GenerationPlan; readonly wasMarked: boolean }> {
   // The survivor of a recovery reports the old members as removed. Their own logs still decide.
   const wasMarked = await unmarkRemoved(machine.disk, machine.store);
-  const plan = await withIsolatedMember({ machine, record }, async (member) =>
-    planForDirectory(await member.view(), { host: machine, kind: 'resume', pki: machine.pki, record, scratch }),
+  const plan = await withIsolatedMember({ machine, record: options.record }, async (member) =>
+    planForDirectory(await member.view(), { ...options, host: machine, kind: 'resume', pki: machine.pki }),
   );
   return { plan, wasMarked };
 }
@@ -87,19 +94,25 @@ export async function completeResume(master: Master, store: WritableStore): Prom
   const { machine, record, logger } = master;
   const { resumed, generation: own = FIRST } = record.lineage ?? {};
   if (resumed === undefined) return;
+  const { pausesControllers } = resumed;
   // A repeated command may have found keys that the first one missed.
   const isDone = (records: Records): boolean =>
     hasBegun(storedGeneration(records), own) && !areAheadOf(records, readAuthorities(machine));
-  const attempt = async (): Promise<void> => {
+  const begin = async (): Promise<void> => {
     await store.kv.memberList({ linearizable: true }, CALL);
     if (isDone(await readRecords(readerOf(store.kv)))) return;
     const view = { ...(await viewOf(store.kv)), belongsTo: ({ id }: { id: string }) => id === own.parentTimeline };
     const options = { host: machine, pki: machine.pki, scratch: machine.root, record, isConnected: true };
-    const plan = await planForDirectory(view, { ...options, kind: 'resume' });
+    const plan = await planForDirectory(view, { ...options, kind: 'resume', pausesControllers });
     if (isDone(plan.point.records)) return;
     await placeTrust(plan, machine);
     if (!(await commitPlan(store, plan))) throw new StoreError('UNKNOWN', 'the store keeps changing');
-    for (const warning of plan.warnings) logger.warn({}, warning);
+    for (const line of describePlan(summarizePlan(plan))) machine.print(line);
+  };
+  const attempt = async (): Promise<void> => {
+    await begin();
+    // A peer without the flag may have begun the generation.
+    if (pausesControllers) await commit(store.kv, pauseWrites(storePrefix(master.settings.get('etcd-prefix'))));
   };
   logger.info(
     {},

@@ -31,9 +31,11 @@ export interface Lineage {
   /** The generations for which the master has fenced itself. */
   readonly successors?: readonly Generation[] | undefined;
   /** Set from a recovery until its generation has begun. */
-  readonly pending?: { readonly formerUrls: readonly string[]; readonly pausesControllers?: boolean } | undefined;
+  readonly pending?:
+    | { readonly formerUrls: readonly string[]; readonly pausesControllers?: boolean | undefined }
+    | undefined;
   /** Set from a resume until its generation has begun, above `revision`. */
-  readonly resumed?: { readonly revision: number; readonly pausesControllers?: boolean } | undefined;
+  readonly resumed?: { readonly revision: number; readonly pausesControllers?: boolean | undefined } | undefined;
 }
 
 /** The generation of a cluster that records none. */
