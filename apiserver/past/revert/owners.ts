@@ -1,10 +1,9 @@
 import { compare } from '../../apply/compare.ts';
-import { type FieldSet, fieldSet, isEmpty, overlaps, union, unionOf } from '../../apply/field-set.ts';
+import { type FieldSet, isEmpty, overlaps, union, unionOf } from '../../apply/field-set.ts';
 import { type Manager, managerKey, storedManagers } from '../../apply/managers.ts';
 import { ItemError } from '../../apply/parts.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
-import { at, type KubeObject } from '../../scheme/json.ts';
-import type { KnownKind } from '../../scheme/known-kinds.ts';
+import type { KubeObject } from '../../scheme/json.ts';
 
 /** The field managers of Kubernetes' own components. */
 const COMPONENTS = [
@@ -14,25 +13,6 @@ const COMPONENTS = [
   'kubelet',
   'cloud-controller-manager',
 ];
-
-const inSpec = (...names: readonly string[]): readonly (readonly string[])[] => names.map((name) => ['spec', name]);
-
-/** The fields that stay once they are set, whichever manager has them. */
-const ASSIGNED: Partial<Record<KnownKind['kind'], readonly (readonly string[])[]>> = {
-  DaemonSet: [['metadata', 'annotations', 'deprecated.daemonset.template.generation']],
-  Deployment: [['metadata', 'annotations', 'deployment.kubernetes.io/revision']],
-  Node: inSpec('podCIDR', 'podCIDRs', 'providerID'),
-  PersistentVolume: inSpec('claimRef'),
-  PersistentVolumeClaim: inSpec('volumeName', 'storageClassName'),
-  Pod: inSpec('nodeName', 'ephemeralContainers'),
-  Service: inSpec('clusterIP', 'clusterIPs', 'ipFamilies', 'healthCheckNodePort'),
-};
-
-/** Returns the fields that the control plane has assigned to an object. */
-export function assignedFields({ builtIn, kind }: ResourceDefinition, object: KubeObject): FieldSet {
-  const paths = (builtIn && ASSIGNED[kind as KnownKind['kind']]) || [];
-  return fieldSet(...paths.filter((path) => at(object, ...path)).map((path) => path.map((name) => `f:${name}`)));
-}
 
 /** Returns the entries of the components, and of other programs that write the object's status. */
 function controllersOf(object: KubeObject): readonly Manager[] {

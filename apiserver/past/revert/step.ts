@@ -13,6 +13,7 @@ import type { Point } from '../span.ts';
 import { isRecord } from '../undelete/helm.ts';
 import { hasController, isTerminating, isUnfinished } from '../undelete/item.ts';
 import { isRoutine } from '../undelete/routine.ts';
+import { findReassigned } from './assigned.ts';
 import { type Autoscalers, REPLICAS, type Scaler } from './autoscalers.ts';
 import { isOfRunningSet, replacedClaim } from './claims.ts';
 import { isProvisioned, usersOf, writerOfVersion } from './owners.ts';
@@ -70,7 +71,7 @@ export async function stepFor(query: PastQuery, period: Period, states: States):
   if (isManaged) return GENERATED;
   const planned = isDeleted
     ? undoDeletion(period, before, current)
-    : await undoUpdates(query, period, { place, before, after, current });
+    : withReassigned(await undoUpdates(query, period, { place, before, after, current }), states, period);
   if (planned.action !== 'update' && planned.action !== 'undelete') return planned;
   if (current !== undefined && isTerminating(current))
     return step('blocked', 'it is still being deleted; keelson undelete explains how to get it back');
@@ -95,6 +96,20 @@ export async function stepFor(query: PastQuery, period: Period, states: States):
 
 const isGenerated = (place: Located, object: KubeObject): boolean =>
   isRoutine(place, object) && !isRecord(place, object);
+
+/** Reports the fields that no update can take back. The revert is incomplete if a user has chosen one of them. */
+function withReassigned(planned: Step, { place, before = {}, after = {}, current }: States, { manager }: Period): Step {
+  const isSelected = manager === undefined || usersOf(after).has(manager);
+  if (current === undefined || uidOf(current) !== uidOf(after) || !isSelected) return planned;
+  const fields = findReassigned(place.definition, { before, after, current });
+  if (fields.length === 0) return planned;
+  const names = fields.map(({ name }) => `spec.${name}`).join(', ');
+  const holdsData = isKind(place, 'PersistentVolume', 'PersistentVolumeClaim');
+  const remedy = holdsData ? '' : '; to get the earlier object back, delete this one and revert again';
+  const notes = [...planned.notes, `${names} cannot be changed back${remedy}`];
+  if (planned.action === 'update' || planned.action === 'blocked') return { ...planned, notes };
+  return step(fields.some(({ isChosen }) => isChosen) ? 'blocked' : 'keep', ...notes);
+}
 
 async function undoCreation(
   query: PastQuery,

@@ -6,7 +6,8 @@ import { sameJson } from '../../patch/json-patch.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { isObject, type Json, type KubeObject } from '../../scheme/json.ts';
 import type { Schema } from '../../scheme/schema.ts';
-import { assignedFields, controlledFields } from './owners.ts';
+import { assignedFields } from './assigned.ts';
+import { controlledFields } from './owners.ts';
 
 type Path = readonly PathElement[];
 
