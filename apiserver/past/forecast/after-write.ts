@@ -38,7 +38,7 @@ const RULES: Partial<Record<Kind, (model: Model, known: never, next: never) => R
   Job: job,
   Node: node,
   PersistentVolume: releasedVolume,
-  Pod: (model, known, next) => joined(model, known, next, ['ReplicaSet', 'ReplicationController', 'StatefulSet']),
+  Pod: pod,
   ReplicaSet: async (model, known, next) => [
     ...(await replicaSet(model, known, next)),
     ...(await joined(model, known, next, ['Deployment'])),
@@ -106,6 +106,12 @@ const selectorOf = ({ definition }: Known, { spec: { selector } }: Replicated): 
 async function replicaSet(model: Model, known: Known<Replicated>, next: Replicated): Removals {
   const pods = (await membersOf<Pod>(model, known, 'Pod', selectorOf(known, next))).filter(isActive);
   return pods.length > (await replicasOf(model, known, next.spec.replicas)) ? candidates(pods) : [];
+}
+
+async function pod(model: Model, known: Known<Pod>, next: Pod): Removals {
+  const removals = await joined(model, known, next, ['ReplicaSet', 'ReplicationController', 'StatefulSet']);
+  if (!known.isRestored || !(await isEvictedFromNode(model, next))) return removals;
+  return [...removals, { target: known, isUncertain: true, nature: 'turnover' }];
 }
 
 /** A running workload of some kinds that adopts an object, or gets it back, may then have too many. */

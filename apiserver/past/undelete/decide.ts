@@ -12,6 +12,7 @@ import type { Harm } from '../reports.ts';
 import { skipFinished, skipHarmful } from './harmful.ts';
 import { accountOf, type Item, isContainer, isRoot, isTerminating, isUnfinished, settle } from './item.ts';
 import { skipDeletedAgain } from './repeat.ts';
+import { protectDisks } from './volumes.ts';
 import { isEarly } from './waves.ts';
 
 export interface DecideOptions {
@@ -39,8 +40,9 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
     if (item.todo === 'create') await checkContainers({ query, present, items, named }, item);
     if (item.todo === 'create' && !fitsDefinition(catalog, item))
       settle(item, 'failed', `its CRD no longer defines ${item.object.apiVersion} ${item.object.kind} in this scope`);
-    if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
   }
+  if (!options.allowed.includes('data-loss')) await protectDisks(query, all);
+  for (const item of all) if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
   if (named === undefined) await checkAdmission({ query, present, items }, options);
   const skipOrphans = (): Promise<void> => checkOwners(items, (item, owner) => present.has(catalog, item, owner));
   await skipOrphans();

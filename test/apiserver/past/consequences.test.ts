@@ -155,3 +155,62 @@ test('a plan counts what its user may not read, and does not delete what was ado
   await site.settle(1_000);
   assert.equal(await site.get(account), undefined);
 });
+
+test('what has changed outside an object is not taken back', async (t) => {
+  const site = await Site.start(0);
+  t.after(() => site.stop());
+  const { kubeconfig } = site.cluster;
+  const policy = (persistentVolumeReclaimPolicy: string) => ({ spec: { persistentVolumeReclaimPolicy } });
+  const createVolume = (name: string, source: object, reclaim = 'Delete') =>
+    site.create(['PersistentVolume', '', name], {
+      spec: { accessModes: ['ReadWriteMany'], capacity: { storage: '1Gi' }, ...policy(reclaim).spec, ...source },
+    });
+  const csi = (volumeHandle: string) => ({ csi: { driver: 'disks.example.com', volumeHandle } });
+  const nfs = { nfs: { server: 'files', path: '/shared' } };
+  await createVolume('sibling', csi('e'));
+  const volumes: readonly [name: string, source: object, later: string, rival: string, expected: string | RegExp][] = [
+    ['plain', csi('a'), 'Delete', '', 'Delete'],
+    ['saved', csi('b'), 'Retain', '', 'Retain'],
+    ['imported', csi('c'), 'Retain', 'Delete', /"imported-2" has its disk now.*--allow-data-loss/],
+    ['shared', nfs, 'Retain', 'Retain', 'Retain'],
+    ['twin', csi('e'), 'Delete', '', 'Delete'],
+  ];
+  for (const [name, source, later, rival, expected] of volumes) {
+    const ref: Ref = ['PersistentVolume', '', name];
+    await createVolume(name, source);
+    const at = (await site.get(ref)).metadata.resourceVersion;
+    await site.patch(ref, policy(later));
+    await site.remove(ref);
+    if (rival !== '') await createVolume(`${name}-2`, source, rival);
+    const undeleted = undelete([`pv/${name}`], { kubeconfig, at }).then(() => site.get(ref));
+    if (expected instanceof RegExp) await assert.rejects(undeleted, expected);
+    else assert.equal((await undeleted).spec.persistentVolumeReclaimPolicy, expected, name);
+  }
+
+  const service = (clusterIP?: string, port = 80) => ({ clusterIP, ports: [{ port }] });
+  const pod = (nodeName?: string) => ({ nodeName, containers: [{ name: 'c', image: 'c' }] });
+  const claim = (storageClassName: string) => ({
+    storageClassName,
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: { storage: '1Gi' } },
+  });
+  const replaced: readonly [kind: Ref[0], before: object, after: object, field: string, isComplete: boolean][] = [
+    ['Service', service('None'), service(), 'clusterIP', false],
+    ['Service', service(), service('None'), 'clusterIP', false],
+    ['Service', service('None'), service(undefined, 81), 'clusterIP', false],
+    ['Service', service(), service(), 'clusterIP', true],
+    ['Pod', pod('a'), pod('b'), 'nodeName', false],
+    ['PersistentVolumeClaim', claim('fast'), claim('slow'), 'storageClassName', false],
+  ];
+  for (const [i, [kind, before, after, field, isComplete]] of replaced.entries()) {
+    const ref: Ref = [kind, 'default', `replaced-${i}`];
+    const grace = kind === 'Pod' && { terminationGracePeriodSeconds: 0 };
+    await site.create(ref, { spec: { ...before, ...grace } });
+    const to = (await site.get(ref)).metadata.resourceVersion;
+    await site.remove(ref);
+    await site.create(ref, { spec: { ...after, ...grace } });
+    const result = await run(site, { namespace: 'default', to });
+    assert.match(result.text, new RegExp(`spec.${field}.* cannot be changed back`));
+    assert.equal(result.isComplete, isComplete, result.text);
+  }
+});
