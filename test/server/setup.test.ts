@@ -9,6 +9,7 @@ import type { Facts, Plan, Request, Role, Situation, Step } from '../../server/s
 import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
 import { readRequest } from '../../server/setup/request.ts';
+import { idOf, isRestored, planRestore } from '../../server/setup/restore.ts';
 import { hashOf } from '../../server/setup/steps.ts';
 import { formatSetupToken, parseSetupToken, type SetupToken } from '../../server/setup/token.ts';
 import { planUndo } from '../../server/setup/undo.ts';
@@ -213,4 +214,46 @@ test('the ledger changes only files with the contents that it wrote', async (t) 
   await assert.rejects(new Ledger(at('record')).remove(at('file')), /another program/);
   assert.equal(readFileSync(at('file'), 'utf8'), 'edited');
   assert.throws(() => new Ledger(at('file')), /damaged/);
+});
+
+const ARCHIVE = { restore: 'latest', 'backup-url': 's3://b/p', 'backup-key-file': '/key', 'pause-controllers': 'true' };
+const SNAPSHOT = { 'restore-snapshot': '/backup.db', pki: '/pki' };
+
+test('a restore continues its own earlier run, and rejects any other data', async () => {
+  const [store, starting, member] = (['none', 'starting', 'member'] as const).map((master) => ({
+    master,
+    hasStore: true,
+  }));
+  const rows: readonly [Record<string, string>, Partial<Facts> | undefined, isOwn: boolean, RegExp][] = [
+    [ARCHIVE, {}, false, /:\n {2}keelson server --restore=latest .*--pause-controllers=true .*--exit-when-ready$/],
+    [ARCHIVE, store, false, /keelson server --restore/],
+    [ARCHIVE, starting, true, /keelson server --restore/],
+    [ARCHIVE, starting, false, /^Data$/],
+    [ARCHIVE, member, false, /^Data$/],
+    [ARCHIVE, member, true, /^restored$/],
+    [ARCHIVE, { hasSwap: true }, false, /^Swap$/],
+    [SNAPSHOT, {}, false, /keelson snapshot restore .backup.db --pki=.pki\n {2}keelson server --init/],
+    [SNAPSHOT, store, true, /:\n {2}keelson server --init/],
+    [SNAPSHOT, store, false, /^Data$/],
+  ];
+  for (const [flags, found, isOwn, expected] of rows) {
+    const request = await requestOf('master', flags);
+    const restore = request.restore ?? assert.fail();
+    const facts = { ...BLANK, ...found, record: { ...BLANK.record, restoring: isOwn ? idOf(restore) : 'other' } };
+    const { findings, stages } = planRestore(restore, situationOf(request, facts));
+    const planned = findings.map(({ name }) => name).join() || describeStages(stages);
+    assert.match(isRestored(restore, facts) ? 'restored' : planned, expected);
+  }
+});
+
+test('a flag of a restore is never ignored', async () => {
+  const rows: readonly [Record<string, string>, RegExp][] = [
+    [{ restore: 'latest' }, /needs --backup-url/],
+    [{ 'pause-controllers': 'true' }, /needs --restore or --restore-snapshot/],
+    [{ 'restore-snapshot': '/backup.db' }, /needs --pki/],
+    [{ ...ARCHIVE, ...SNAPSHOT }, /cannot be used together/],
+    [{ ...ARCHIVE, join: '10.0.0.2', 'token-file': 'master' }, /cannot be used together/],
+    [{ ...SNAPSHOT, 'backup-url': 's3://b/p' }, /config set/],
+  ];
+  for (const [flags, expected] of rows) await assert.rejects(requestOf('master', flags), expected);
 });

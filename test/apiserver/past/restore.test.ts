@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { KEPT_LABEL } from '../../../apiserver/past/restore/effects.ts';
+import { type Afterwards, forecastRestore } from '../../../apiserver/past/restore/forecast.ts';
+import type { StoredState } from '../../../apiserver/past/restore/stored-point.ts';
+import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';
+import { unencrypted } from '../../../apiserver/store/encryption/encryption.ts';
+import { KeyUnavailable } from '../../../apiserver/store/encryption/transformer.ts';
+import { objectKey } from '../../../apiserver/store/keys.ts';
+import { builtInResources } from '../../../apiserver/store-check/stored-resources.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { consequenceRows } from '../../../server/master/recovery/describe-consequences.ts';
+
+type Row = { readonly key: string; readonly value: Buffer };
+const DEFINITIONS = [...builtInResources().values()].flat();
+
+/** Returns an object as a kube-apiserver stores it. Its name is `a`, and its UID is its kind. */
+function row(kind: string, rest: object = {}, meta: object = {}): Row {
+  const definition = DEFINITIONS.find((each) => each.kind === kind) ?? assert.fail(kind);
+  const metadata = { name: 'a', namespace: definition.scope === 'Cluster' ? '' : 'a', uid: kind, ...meta };
+  const value = Buffer.from(`${JSON.stringify({ kind, apiVersion: apiVersionOf(definition), metadata, ...rest })}\n`);
+  return { key: objectKey('/registry', definition, metadata.namespace, metadata.name), value };
+}
+
+const stateOf = (rows: readonly Row[]): StoredState => ({
+  ...{ prefix: '/registry', transformerOf: unencrypted, clock: nodeClock },
+  async *read({ key, rangeEnd }) {
+    for (const each of rows) if (rangeEnd ? each.key.startsWith(key) : each.key === key) yield { ...each, revision: 1 };
+  },
+});
+
+/** Returns a history as a base has it, or as a log whose segments arrive in reverse order. */
+function historyOf(point: readonly Row[], later: readonly Row[], isComplete: boolean): Afterwards {
+  const isOld = ({ value }: Row): boolean => point.some((old) => old.value.equals(value));
+  const read: Afterwards['histories'][number]['read'] = async (state) => {
+    for (const each of later) if (isComplete || !isOld(each)) state.add({ ...each, revision: isOld(each) ? 1 : 3 });
+    for (const { key, value } of isComplete ? [] : point)
+      if (!later.some((each) => each.value.equals(value))) state.add({ key, revision: 2, value: undefined });
+    return { isComplete };
+  };
+  return { histories: [{ place: 'timeline 1', read }], gap: undefined, dropped: [] };
+}
+
+const ALONE: Afterwards = { histories: [], gap: 'no archive', dropped: [] };
+const GOING = { deletionTimestamp: '2026-01-01T00:00:00Z' };
+const ownedBy = (kind: string, apiVersion = 'v1') => ({
+  ownerReferences: [{ apiVersion, kind, name: 'a', uid: kind, controller: true }],
+});
+const claimRef = { namespace: 'a', name: 'a', uid: 'PersistentVolumeClaim' };
+const volume = (spec: object = {}): Row =>
+  row('PersistentVolume', {
+    spec: { persistentVolumeReclaimPolicy: 'Delete', claimRef, csi: { driver: 'd', volumeHandle: 'h' }, ...spec },
+  });
+const claim = (meta: object = {}): Row => row('PersistentVolumeClaim', { spec: { volumeName: 'a' } }, meta);
+const pod = (spec: object, phase = 'Running', meta: object = {}): Row => row('Pod', { spec, status: { phase } }, meta);
+const member = (replicas: number, policy: object, meta: object = {}): readonly Row[] => [
+  row(
+    'StatefulSet',
+    {
+      spec: {
+        replicas,
+        persistentVolumeClaimRetentionPolicy: policy,
+        volumeClaimTemplates: [{ metadata: { name: 'd' } }],
+      },
+    },
+    meta,
+  ),
+  pod({}, 'Running', { name: 'a-0', ...ownedBy('StatefulSet', 'apps/v1') }),
+  claim({ name: 'd-a-0' }),
+  volume({ claimRef: { ...claimRef, name: 'd-a-0' } }),
+];
+const RETAINED = volume({ persistentVolumeReclaimPolicy: 'Retain' });
+const EPHEMERAL = [volume(), claim(ownedBy('Pod')), pod({ nodeName: 'a' })];
+const TAINTED = row('Node', { spec: { taints: [{ key: 'broken', effect: 'NoExecute' }] } });
+const DONE = { status: { conditions: [{ type: 'Complete', status: 'True' }] } };
+const ONCE = { restartPolicy: 'Never' };
+const ran = (day: number): Row => row('CronJob', { status: { lastScheduleTime: `2026-01-0${day}T00:00:00Z` } });
+
+// biome-ignore format: one row a line
+const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[] | 'same' | 'unknown', effects: string][] = [
+  ['a bound volume', [volume(), claim()], 'same', ''],
+  ['a volume without its claim', [volume()], 'unknown', 'volume-kept'],
+  ['a recycled volume', [volume({ persistentVolumeReclaimPolicy: 'Recycle' })], 'same', 'volume-kept'],
+  ['a retained volume', [RETAINED], 'same', ''],
+  ['a terminating claim', [volume(), claim(GOING)], 'same', 'volume-kept'],
+  ['a terminating namespace', [volume(), claim(), row('Namespace', {}, GOING)], 'unknown', 'volume-kept deletion-continues'],
+  ['a claim whose owner is gone', [volume(), claim(ownedBy('ConfigMap'))], 'same', 'volume-kept'],
+  ['a claim of an expiring Job', [volume(), claim(ownedBy('Job', 'batch/v1')), row('Job', { spec: { ttlSecondsAfterFinished: 9 }, ...DONE })], 'same', 'volume-kept'],
+  ['an ephemeral claim', [...EPHEMERAL, row('Node')], 'same', ''],
+  ['an ephemeral claim on a tainted node', [...EPHEMERAL, TAINTED], 'same', 'volume-kept'],
+  ['a StatefulSet at rest', member(1, { whenScaled: 'Delete', whenDeleted: 'Delete' }), 'same', ''],
+  ['a StatefulSet that shrinks', member(0, { whenScaled: 'Delete' }), 'same', 'volume-kept'],
+  ['a StatefulSet that shrinks and retains', member(0, {}), 'same', ''],
+  ['a terminating StatefulSet', member(1, { whenDeleted: 'Delete' }, GOING), 'same', 'volume-kept'],
+  ['a volume that was retained', [volume(), claim()], [RETAINED, claim()], 'volume-kept'],
+  ['a claim that was freed', [volume(), claim(ownedBy('ConfigMap')), row('ConfigMap')], [volume(), claim()], 'volume-kept'],
+  ['a volume that was deleted', [volume(), claim()], [], 'volume-kept volume-returns'],
+  ['a volume that was created', [], [volume(), claim()], 'volume-forgotten'],
+  ['a volume that was bound', [volume({ claimRef: undefined })], [volume(), claim()], 'volume-kept volume-changed'],
+  ['a volume that was resized', [volume(), claim()], [volume({ capacity: { storage: '2Gi' } }), claim()], 'volume-changed'],
+  ['an attachment', [], [row('VolumeAttachment')], 'attachment-changed'],
+  ['a Job that finished', [row('Job')], [row('Job', DONE)], 'work-repeats'],
+  ['a Job that expired', [row('Job')], [], 'work-repeats'],
+  ['a finished Job that expired', [row('Job', DONE)], [], ''],
+  ['a Job that was suspended', [row('Job')], [row('Job', { spec: { suspend: true } })], 'work-returns'],
+  ['a Job in a snapshot', [row('Job')], 'unknown', 'work-unfinished'],
+  ['a CronJob that ran', [ran(1)], [ran(2)], 'work-repeats'],
+  ['a Pod that finished', [pod(ONCE)], [pod(ONCE, 'Succeeded')], 'work-repeats'],
+  ['a new Pod', [], [pod({})], 'work-forgotten'],
+  ['a new replica', [], [pod({ nodeName: 'a' }, 'Running', ownedBy('ReplicaSet'))], 'pod-replaced'],
+  ['a stopped Deployment', [row('Deployment')], [row('Deployment', { spec: { replicas: 0 } })], 'work-returns'],
+  ['a new node', [], [row('Node')], 'node-forgotten'],
+  ['a deleted node', [row('Node')], [], 'node-returns'],
+  ['a tainted node', [row('Node')], [TAINTED], 'node-changed'],
+  ['a heartbeat', [row('Node')], [row('Node', DONE)], ''],
+  ['a deleted binding', [row('ClusterRoleBinding')], [], 'access-returns'],
+  ['a removed subject', [row('RoleBinding', { subjects: [{ kind: 'User', name: 'eve' }] })], [row('RoleBinding')], 'access-changed'],
+  ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'access-returns'],
+  ['a deleted token', [row('Secret', { type: 'bootstrap.kubernetes.io/token' })], [], 'access-returns'],
+  ['a changed password', [row('Secret', { data: { a: 'YQ==' } })], [row('Secret')], 'access-changed'],
+  ['a new policy', [], [row('NetworkPolicy')], 'access-forgotten'],
+];
+
+for (const [name, point, later, expected] of CASES)
+  test(`a restore with ${name}: ${expected || 'no effect'}`, async () => {
+    for (const isComplete of [true, false]) {
+      const afterwards = later === 'unknown' ? ALONE : historyOf(point, later === 'same' ? point : later, isComplete);
+      const { effects, unknown, keptVolumes } = await forecastRestore(stateOf(point), afterwards);
+      assert.deepEqual(unknown, later === 'unknown' ? ['no archive'] : []);
+      assert.equal(effects.map(({ id }) => id).join(' '), expected);
+      const kept = keptVolumes.map(({ value }) => JSON.parse(value.toString()));
+      assert.deepEqual(
+        kept.map(({ spec, metadata }) => [spec.persistentVolumeReclaimPolicy, KEPT_LABEL in metadata.labels]),
+        expected.includes('volume-kept') ? [['Retain', true]] : [],
+      );
+    }
+  });
+
+test('a forecast that cannot be made says so, and still protects the volumes', async () => {
+  const state = stateOf([volume(), claim()]);
+  const fail = (): never => {
+    throw new KeyUnavailable('the plugin is down');
+  };
+  const withoutKms = (resource: string): StoredState => ({
+    ...state,
+    transformerOf: (of) => (of.resource === resource ? { fromStorage: fail, toStorage: fail } : unencrypted(of)),
+  });
+  let nowMs = 0;
+  const slow: StoredState = {
+    ...state,
+    clock: { ...nodeClock, nowMs: () => nowMs },
+    read(range, revision) {
+      if (range.key.includes('claims')) nowMs += 60_000;
+      return state.read(range, revision);
+    },
+  };
+  const broken = { ...ALONE, histories: [{ place: 'timeline 1', read: fail }] };
+  const rows: readonly [StoredState, Afterwards, effect: string, unknown: RegExp][] = [
+    [stateOf([volume()]), broken, 'volume-kept', /timeline 1 could not be examined/],
+    [slow, ALONE, 'volume-kept', /claims could not be examined: it takes too long/],
+    [withoutKms('persistentvolumeclaims'), ALONE, 'volume-kept', /no archive/],
+    [withoutKms('persistentvolumes'), ALONE, 'volume-at-risk', /1 object could not be read/],
+    [stateOf([volume({ ofLaterRelease: true })]), ALONE, 'volume-at-risk', /no archive/],
+  ];
+  for (const [stored, afterwards, effect, expected] of rows) {
+    const { effects, unknown, needsPause } = await forecastRestore(stored, afterwards);
+    assert.deepEqual([effects.map(({ id }) => id), needsPause], [[effect], effect === 'volume-at-risk']);
+    assert.match(unknown.join(), expected);
+  }
+});
+
+test("a user's name stays text in a plan and in its command", async () => {
+  const point = [row('RoleBinding', {}, { name: '$(id)\u001b[2J' })];
+  const rows = consequenceRows(await forecastRestore(stateOf(point), historyOf(point, [], true)));
+  assert.equal(
+    rows['Access']?.[1],
+    "  RoleBinding a/$(id)%1B[2J: kubectl delete 'rolebinding/$(id)%1B[2J' -n a --wait=false",
+  );
+});
