@@ -23,7 +23,11 @@ export type OperatorAction =
   | 'rotate-cas'
   | 'finish-rotation'
   | 'finish-upgrade'
-  | 'back-up';
+  | 'back-up'
+  | 'resume-controllers'
+  | 'repair-kms'
+  | 'give-up'
+  | 'give-up-at-restore';
 
 /** The fields of an error that decide how a process exits. They are plain data, so they can be sent to a parent. */
 export interface ErrorClass {

@@ -12,7 +12,7 @@ import { TransformError } from '../store/encryption/transformer.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { valueBuffer } from '../store/object-store.ts';
 import { pagesUnder } from '../store/pages.ts';
-import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
+import { faultOf, type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { Packer, type PackingLimits } from './packer.ts';
@@ -301,11 +301,13 @@ export class StoreFeed {
         new Entry(place, resourceVersion, this.#source.toServed(value, resourceVersion, key))
       );
     } catch (error) {
-      if (error instanceof TransformError) this.#undecryptable = { key, reason: 'the value cannot be decrypted' };
+      const fault = faultOf(error);
+      if (error instanceof TransformError)
+        this.#undecryptable = { key, reason: 'the value cannot be decrypted', fault };
       if (error instanceof TransformError || error instanceof KeyPending || isConversionPending(error)) throw error;
       this.#onError(`the object at ${key} cannot be read`, error);
       const reason = error instanceof UnreadableValue ? error.message : 'the value is malformed';
-      return { ...place, key, reason, resourceVersion };
+      return { ...place, key, reason, fault, resourceVersion };
     }
   }
 }

@@ -14,12 +14,22 @@ export function exportUnreadable(
 ): (of: GroupResource) => void {
   new Gauge({
     name: 'keelson_apiserver_unreadable_objects',
-    help: 'Number of stored objects that cannot be decoded or decrypted.',
+    help: 'Number of stored objects that cannot be decoded or decrypted, except because of an outage of a KMS.',
     labelNames,
     registers: [register],
     collect() {
       this.reset();
-      for (const { resource } of caches().unreadable()) this.inc({ ...resource });
+      for (const { resource, fault } of caches().unreadable()) if (fault !== 'unavailable') this.inc({ ...resource });
+    },
+  });
+  new Gauge({
+    name: 'keelson_apiserver_unreadable_resources',
+    help: 'Is 1 for a resource with an unreadable object. The fault is unavailable, missing-key, damaged or unsupported.',
+    labelNames: [...labelNames, 'fault'],
+    registers: [register],
+    collect() {
+      this.reset();
+      for (const { resource, fault = '' } of caches().unreadable()) this.set({ ...resource, fault }, 1);
     },
   });
   const errors = resourceRows(register, catalog).counter({

@@ -131,7 +131,9 @@ export class CachePool {
   /** Returns the unreadable objects of all started caches, each once. */
   unreadable(): readonly (Unreadable & { readonly resource: GroupResource })[] {
     const found = [...this.#pooled.values()].flatMap(({ cached, cache }) =>
-      cache.unreadable.map(({ key, reason }) => [key, { key, reason, resource: groupResource(cached) }] as const),
+      cache.unreadable.map(
+        ({ key, reason, fault }) => [key, { key, reason, fault, resource: groupResource(cached) }] as const,
+      ),
     );
     return [...new Map(found).values()];
   }

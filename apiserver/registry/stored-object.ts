@@ -43,7 +43,7 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
     decodeTyped(object, schema, []);
     return { object: upgraded(storage, version, object), unknown };
   } catch (error) {
-    if (error instanceof ProtobufError) throw new UnreadableValue(`invalid protobuf: ${error.message}`);
+    if (error instanceof ProtobufError) throw new UnreadableValue(`invalid protobuf: ${error.message}`, 'damaged');
     if (!(error instanceof TypeMismatch)) throw error;
     const field = /Go struct field (\S+)/.exec(error.message)?.[1];
     throw new UnreadableValue(`${field ?? 'a field'} has an invalid value`);
@@ -92,9 +92,10 @@ function parseObject({ schema }: ResourceDefinition, value: Buffer): KubeObject 
   try {
     parsed = parseWithFieldSets(text, readJson, FROM_STORE);
   } catch {
-    throw new UnreadableValue('the value is neither JSON nor protobuf');
+    throw new UnreadableValue('the value is neither JSON nor protobuf', 'damaged');
   }
-  if (!isObject(parsed) || !isObject(parsed['metadata'])) throw new UnreadableValue('the value has no metadata');
+  if (!isObject(parsed) || !isObject(parsed['metadata']))
+    throw new UnreadableValue('the value has no metadata', 'damaged');
   noteRawTexts(parsed, text, schema);
   return parsed;
 }

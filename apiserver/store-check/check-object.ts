@@ -8,11 +8,16 @@ import { isArray, isObject, type Json, type KubeObject, ownOf } from '../scheme/
 import { prune } from '../scheme/prune.ts';
 import { finish } from '../scheme/steps.ts';
 import { hasSpace } from '../scheme/unknown-fields.ts';
+import type { Fault } from '../store/unreadable.ts';
 
 /** Why Keelson cannot use one key as it is. */
 export interface Problem {
   readonly problem: 'unreadable' | 'not-served' | 'unknown-fields' | 'changed' | 'invalid';
   readonly reason: string;
+  /** Set if it is unreadable. */
+  readonly fault?: Fault;
+  /** The encryption key of an unreadable value, as in `aesgcm:key1`, `kms:vault` or `identity`. */
+  readonly encryptedWith?: string;
   readonly fields?: readonly string[];
 }
 

@@ -393,7 +393,7 @@ export function valueBuffer({ value }: Pick<KeyValue, 'value'>): Buffer {
 }
 
 /** Returns kube-apiserver's error for a value that cannot be decrypted. */
-const untransformed = (key: string, { message }: TransformError): TransformError =>
-  new TransformError(`unable to transform key ${JSON.stringify(key)}: ${message}`);
+const untransformed = (key: string, { message, fault }: TransformError): TransformError =>
+  new TransformError(`unable to transform key ${JSON.stringify(key)}: ${message}`, fault);
 
 const revisionOf = (response: RangeResponse | TxnResponse): number => response.header?.revision ?? 0;

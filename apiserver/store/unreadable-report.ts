@@ -30,7 +30,7 @@ function reportText(all: readonly Unreadable[]): string {
   if (all.length === 0) return '';
   const objects = all
     .slice(0, STORE_LIMITS.reportedObjects)
-    .map(({ key, reason }) => ({ key: utf8Text(bytesOf(key)), reason }));
+    .map(({ key, reason, fault }) => ({ key: utf8Text(bytesOf(key)), reason, fault }));
   return JSON.stringify({ count: all.length, objects } satisfies UnreadableReport);
 }
 

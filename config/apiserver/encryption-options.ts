@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { encryptionOf, type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
-import { KmsProvider } from '../../apiserver/store/encryption/kms.ts';
+import { type KmsIo, KmsProvider } from '../../apiserver/store/encryption/kms.ts';
 import { readConfig } from '../config-file.ts';
 import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
@@ -14,7 +14,7 @@ export interface Encryption {
 
 export interface EncryptionSettings {
   /** Reads the file again. Errors: UsageError. */
-  readonly read: () => Encryption;
+  readonly read: (io?: KmsIo) => Encryption;
   /** While the server runs, the file is read again when it changes. */
   readonly isReloaded: boolean;
 }
@@ -33,15 +33,16 @@ export function encryptionSettings(settings: Settings): { readonly encryption?: 
       });
     return {};
   }
-  const read = (): Encryption => readConfig(FLAG, path, parseEncryption, settings.files);
+  const read = (io?: KmsIo): Encryption => readConfig(FLAG, path, (text) => parseEncryption(text, io), settings.files);
   read();
   return { encryption: { read, isReloaded } };
 }
 
-function parseEncryption(text: string): Encryption {
+/** Reads an EncryptionConfiguration. Errors: ConfigFileError. */
+export function parseEncryption(text: string, io?: KmsIo): Encryption {
   const plugins: KmsProvider[] = [];
   const transformerOf = encryptionOf(text, (kms) => {
-    const plugin = new KmsProvider(kms);
+    const plugin = new KmsProvider(kms, io);
     plugins.push(plugin);
     return plugin;
   });
@@ -50,5 +51,5 @@ function parseEncryption(text: string): Encryption {
 
 /** Reads the file of --encryption-provider-config once; '' stands for no encryption. Errors: UsageError. */
 export function readTransformers(path: string): TransformerOf {
-  return path === '' ? unencrypted : readConfig(FLAG, path, parseEncryption).transformerOf;
+  return path === '' ? unencrypted : readConfig(FLAG, path, (text) => parseEncryption(text)).transformerOf;
 }

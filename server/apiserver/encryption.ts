@@ -1,6 +1,9 @@
 import type { ApiServerOptions } from '../../apiserver/server.ts';
+import type { KmsIo, KmsProvider } from '../../apiserver/store/encryption/kms.ts';
 import { KMS_LIMITS } from '../../apiserver/store/encryption/limits.ts';
 import type { Encryption, EncryptionSettings } from '../../config/apiserver/encryption-options.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import type { Logger } from '../process/log.ts';
 import { reread } from '../process/reread.ts';
 
@@ -12,11 +15,27 @@ export interface FollowedEncryption {
   stop(): void;
 }
 
+/** The master of a server. */
+export interface KmsSupervisor {
+  /** Chooses the seeds that the plugins write with. Called before each check of their health. */
+  choose(plugins: readonly KmsProvider[]): Promise<unknown>;
+  /** Called after each check that has failed. */
+  onProblem(): void;
+}
+
+interface Environment extends KmsIo {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly supervisor?: KmsSupervisor | undefined;
+}
+
 /**
  * Follows the keys of the KMS plugins, and the file if automatic reloading is enabled. A changed file takes effect only
  * when its plugins are healthy. Errors: UsageError.
  */
-export function followEncryption({ read, isReloaded }: EncryptionSettings, logger: Logger): FollowedEncryption {
+export function followEncryption(settings: EncryptionSettings, environment: Environment): FollowedEncryption {
+  const [{ isReloaded }, { clock, logger, supervisor }] = [settings, environment];
+  const read = (): Encryption => settings.read(environment);
   let current = read();
   let newest = current;
   let hasFailed = false;
@@ -26,12 +45,13 @@ export function followEncryption({ read, isReloaded }: EncryptionSettings, logge
   });
   const poll = async (): Promise<void> => {
     const candidate = newest;
+    await supervisor?.choose(candidate.plugins);
     const [problem] = await Promise.all([checkPlugins(candidate), checkPlugins(current)]);
     if (candidate !== newest) return;
     if (problem === undefined) {
       current = candidate;
       onHealthy();
-    }
+    } else supervisor?.onProblem();
     if (hasFailed === (problem !== undefined)) return;
     hasFailed = !hasFailed;
     if (problem === undefined) logger.info({}, 'the KMS plugins are healthy');
@@ -42,19 +62,26 @@ export function followEncryption({ read, isReloaded }: EncryptionSettings, logge
     newest = changed;
     void poll();
   };
-  void poll();
-  const timer = setInterval(poll, KMS_LIMITS.pollMs).unref();
+  const stopping = new AbortController();
+  const keepPolling = async ({ signal } = stopping): Promise<void> => {
+    do {
+      await poll();
+      await sleep(clock, hasFailed ? KMS_LIMITS.failureMs : KMS_LIMITS.pollMs, signal);
+    } while (!signal.aborted);
+  };
+  const mayUseKms = isReloaded || current.plugins.length > 0;
+  void (mayUseKms ? keepPolling() : poll());
   const stopReading = isReloaded
     ? reread(read, use, { logger, what: 'keys of the encryption in the store' })
     : undefined;
   return {
     options: {
       transformerOf: (resource) => current.transformerOf(resource),
-      ...((isReloaded || current.plugins.length > 0) && { checkKms: () => checkPlugins(current) }),
+      ...(mayUseKms && { checkKms: () => checkPlugins(current) }),
     },
     ready,
     stop: () => {
-      clearInterval(timer);
+      stopping.abort();
       stopReading?.();
     },
   };
@@ -63,8 +90,8 @@ export function followEncryption({ read, isReloaded }: EncryptionSettings, logge
 /** Returns settings that reload the file only when it has the expected digest, so that damaged keys never encrypt. */
 export function checkReloads(settings: EncryptionSettings, expected: () => string | undefined): EncryptionSettings {
   let first: string | undefined;
-  const read = (): Encryption => {
-    const found = settings.read();
+  const read = (io?: KmsIo): Encryption => {
+    const found = settings.read(io);
     first ??= found.digest;
     if (found.digest !== first && found.digest !== expected())
       throw new Error("they are not those of the cluster's settings");
@@ -74,5 +101,5 @@ export function checkReloads(settings: EncryptionSettings, expected: () => strin
 }
 
 async function checkPlugins({ plugins }: Encryption): Promise<string | undefined> {
-  return (await Promise.all(plugins.map((plugin) => plugin.check()))).find((problem) => problem !== undefined);
+  return (await Promise.all(plugins.map((plugin) => plugin.findProblem()))).find((problem) => problem !== undefined);
 }

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
+import { nodeKms } from '../../apiserver/store/encryption/kms.ts';
 import type { Random } from '../../base/random.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
@@ -17,7 +18,7 @@ import { machineClock } from '../process/machine.ts';
 import { type AuditWriter, openAudit } from './audit.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { type ClusterKeys, keysIn, loadCredentials } from './credentials.ts';
-import { followEncryption } from './encryption.ts';
+import { followEncryption, type KmsSupervisor } from './encryption.ts';
 import { followFiles } from './follow-files.ts';
 import { hostEmbedded, hostInOwnProcess, type Supervision } from './hosting.ts';
 import { connectOtherStores } from './other-stores.ts';
@@ -33,6 +34,7 @@ export interface RunOptions extends Supervision {
   readonly random?: Random;
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
+  readonly kms?: KmsSupervisor;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
   readonly listMasters?: ApiServerOptions['listMasters'];
   readonly silentServers?: ApiServerOptions['silentServers'];
@@ -75,7 +77,9 @@ export async function runApiServer(
   try {
     const others = hosting.usesOtherStores ? connectOtherStores(settings, store, logger) : undefined;
     components.defer(() => others?.close());
-    const encryption = settings.encryption && followEncryption(settings.encryption, logger);
+    const encryption =
+      settings.encryption &&
+      followEncryption(settings.encryption, { ...nodeKms, clock: machineClock, logger, supervisor: options.kms });
     components.defer(() => encryption?.stop());
     const archive = options.archive && openPastArchive(options.archive);
     components.defer(() => archive?.close());
@@ -102,7 +106,6 @@ export async function runApiServer(
       const own = () => credentialsOf(`${hostname()} (${server.url})`, { clientCaPem: readTls().clientCa, verifying });
       components.add(() => compareCredentials(store, { storePrefix: settings.storePrefix, own, logger }));
     }
-    // Masters revert a change of settings with which a server does not become ready.
     const ready = encryption?.ready.then(() => server.ready) ?? server.ready;
     ready.catch(() => undefined); // reported to callers that wait for it
     return { ...server, ready, close: () => components.stop() };

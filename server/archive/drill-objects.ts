@@ -1,12 +1,13 @@
-import { readStoredObject } from '../../apiserver/registry/stored-object.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
 import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
-import { checkStore, type Finding } from '../../apiserver/store-check/check-store.ts';
+import type { Fault } from '../../apiserver/store/unreadable.ts';
+import { checkStore, decodeOnly, type Finding } from '../../apiserver/store-check/check-store.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import type { Files } from '../../backup/files.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { counted } from '../../base/counted.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
+import type { Settings } from '../../config/settings.ts';
 import { combine } from '../master/recovery/evidence.ts';
 import { findSettings } from '../master/recovery/settings.ts';
 import { initialSettings } from '../master/settings/convert.ts';
@@ -32,6 +33,8 @@ export interface OutsideKnowledge {
 
 interface Knowledge extends OutsideKnowledge {
   readonly files: Files;
+  /** The command line of a restore that is being tried. */
+  readonly master?: Settings;
   /** The settings in the plan of a restored master. */
   readonly planned?: ClusterSettings | undefined;
 }
@@ -46,17 +49,24 @@ export interface ReadObjects {
   /** The number of objects that were read. */
   readonly objects: number;
   readonly problems: readonly string[];
+  /** Those of the problems that only an unavailable KMS causes. */
+  readonly outages: readonly string[];
   readonly warnings: readonly string[];
 }
 
 /** Decrypts and decodes every Kubernetes object with the settings that a restored master would use. Errors: DiskError. */
 export async function readObjects(values: Pick<BackendValues, 'under'>, known: Knowledge): Promise<ReadObjects> {
   const { stored, release, isOfMasters, record, settings } = await findStorage(values, known);
-  const { objects, findings } = await checkStore(values.under, stored, ([storage], value) => {
-    readStoredObject(storage, value);
-    return undefined;
-  });
-  const unreadable = findings.filter(({ problem }) => problem === 'unreadable');
+  const { objects, findings } = await checkStore(values.under, stored, decodeOnly);
+  const having = (...faults: readonly Fault[]) => findings.filter(({ fault }) => fault && faults.includes(fault));
+  const outages = summarize(having('unavailable'), 'cannot be checked while the KMS is unavailable');
+  const unreadable = [
+    ...outages,
+    ...summarize(having('missing-key'), 'cannot be read').map((line) => `${line} (the key is missing)`),
+    ...summarize(having('damaged', 'unsupported'), 'cannot be read'),
+  ];
+  // A dry run predicts whether the restore starts, which `findObstacle` decides.
+  const isDryRun = known.master !== undefined && known.planned !== undefined;
   const unserved = findings.filter(({ problem }) => problem !== 'unreadable');
   const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
   const lacksKeys = known.files.size === 0 && record?.encrypts === true;
@@ -67,9 +77,11 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
     objects: objects - findings.length,
     problems: [
       ...(RELEASES.includes(release) ? [] : [`this Keelson cannot serve the cluster's Kubernetes ${release}`]),
-      ...summarize(unreadable, 'cannot be read'),
+      ...(isDryRun ? [] : unreadable),
     ],
+    outages,
     warnings: [
+      ...(isDryRun ? unreadable : []),
       ...summarize(unserved, 'would not be served'),
       ...(lacksKeys
         ? ["the keys of the Secrets are not in the archive: a restore needs a copy of a master's pki/"]

@@ -1,3 +1,4 @@
+import type { KmsIo } from '../../apiserver/store/encryption/kms.ts';
 import type { Archive } from '../../backup/archive.ts';
 import type { Random } from '../../base/random.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
@@ -24,6 +25,8 @@ export interface Host {
   diagnose(error: unknown, options: KvClientOptions, endpoint: string): Promise<CallError>;
   /** Sends one HTTP request. Errors: NoResponse. */
   send(access: Access, request: HttpRequest): Promise<HttpResponse>;
+  /** Calls a KMS plugin. Errors: those of gRPC. */
+  readonly callKms: KmsIo['callKms'];
   /** Serves HTTPS with a self-signed certificate, until the returned function is called. */
   serve(address: { readonly host: string | undefined; readonly port: number }, respond: Responder): Promise<() => void>;
   /** Returns the addresses of a name; none if it does not resolve. */

@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { constants, cp, lchown, lstat, stat } from 'node:fs/promises';
 import { createServer } from 'node:https';
+import { nodeKms } from '../../apiserver/store/encryption/kms.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
@@ -34,6 +35,7 @@ export const servingHost: Host = {
   connect: connectKvClient,
   diagnose,
   send: sendOnce,
+  callKms: nodeKms.callKms,
   serve,
   lookup: async (name) => (await lookup(name, { all: true }).catch(() => [])).map(({ address }) => address),
   bindOnce,

@@ -217,7 +217,7 @@ test('restored data gets the release that wrote it, whatever the keys and the fl
     await writeVersions(kv, versions, { seen: await readState(kv), sealKey: randomBytes(32).toString('hex') });
     const copy = { ...settingsOf(kept), version: 9 };
     const running = isAdopting
-      ? (await bootstrapSettings({ kv, clock: nodeClock, sealKey, copy, overrides }, machine.root)).running
+      ? (await bootstrapSettings({ kv, machine, sealKey, copy, overrides })).running
       : findSettings((await readState(kv)).record, { local: copy, evidence: combine([]) }).point;
     const given = Settings.of('master', { 'emulated-version': '1.34' });
     assert.equal(await trySettings(running, { machine, given, read: (all) => all.get('emulated-version') }), expected);

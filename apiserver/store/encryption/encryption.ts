@@ -8,7 +8,7 @@ import {
   parseEncryptionConfiguration,
   secretBytes,
 } from './config.ts';
-import { KmsProvider, type KmsSettings } from './kms.ts';
+import { KmsProvider, type KmsSettings, kmsPrefixOf } from './kms.ts';
 import { groupResourceOf, INTERNAL } from './resource-names.ts';
 import { firstOf, identity, type Prefixed, type ValueTransformer } from './transformer.ts';
 
@@ -67,7 +67,7 @@ function transformersOf(
 const shown = (name: string): string => (name === '*.' ? name : name.replace(/\.$/, ''));
 
 function prefixedOf({ aescbc, aesgcm, secretbox: box, kms }: Provider, createKms: CreateKms): Prefixed {
-  if (kms !== undefined) return { prefix: `k8s:enc:kms:v2:${kms.name}:`, transformer: createKms(kmsSettingsOf(kms)) };
+  if (kms !== undefined) return { prefix: kmsPrefixOf(kms.name), transformer: createKms(kmsSettingsOf(kms)) };
   if (aesgcm !== undefined) return keyed('k8s:enc:aesgcm:v1:', aesgcm, aesGcm, 'AES');
   if (aescbc !== undefined) return keyed('k8s:enc:aescbc:v1:', aescbc, aesCbc, 'AES');
   if (box !== undefined) return keyed('k8s:enc:secretbox:v1:', box, secretbox, 'Secretbox');

@@ -68,7 +68,7 @@ export function callPlugin<M extends keyof Methods>(
 
 /** Reports whether a call failed for a reason that does not depend on its request. */
 export const isOutage = (error: unknown): boolean =>
-  [status.UNAVAILABLE, status.DEADLINE_EXCEEDED].includes((error as ServiceError).code);
+  [status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED].includes((error as ServiceError).code);
 
 /** Returns the bytes that follow the provider's prefix in the store. */
 export const encodeEnvelope = (envelope: Envelope): Buffer => encode('Envelope', envelope);

@@ -2,10 +2,11 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import { KeyPending, withKeys } from '../../scheme/pending-key.ts';
+import type { Fault } from '../unreadable.ts';
 import { aesGcm, derivedAesGcm } from './ciphers.ts';
-import type { PluginAddress, WrappedSeed } from './kms-protocol.ts';
+import type { callPlugin, PluginAddress, WrappedSeed } from './kms-protocol.ts';
 import { KMS_LIMITS } from './limits.ts';
-import { KeyUnavailable, type Revealed, TransformError, type ValueTransformer } from './transformer.ts';
+import { hasPrefix, KeyUnavailable, type Revealed, TransformError, type ValueTransformer } from './transformer.ts';
 
 /** The ciphers by an envelope's type. Before Kubernetes 1.29, the seed itself was the key. */
 const CIPHERS = [aesGcm, derivedAesGcm];
@@ -17,10 +18,36 @@ export interface KmsSettings extends PluginAddress {
   readonly name: string;
 }
 
+/** The machine as a provider uses it. */
+export interface KmsIo {
+  readonly clock: { nowMs(): number };
+  readonly callKms: typeof callPlugin;
+}
+
+/** This machine. */
+export const nodeKms: KmsIo = {
+  clock: { nowMs: () => performance.now() },
+  callKms: async (...call) => (await withKeys(protocol)).callPlugin(...call),
+};
+
+/** A seed, and the form in which values carry it. */
+export interface Seed {
+  readonly seed: Buffer;
+  readonly wrapped: WrappedSeed;
+}
+
+/** The seed that a server writes with, or why it must not write. */
+export type Choice = Seed | string;
+
 /** The result of a call, which is reused for a while. */
 interface Outcome {
   readonly problem: string | undefined;
   readonly untilMs: number;
+}
+
+interface Failure extends Outcome {
+  readonly problem: string;
+  readonly fault: Fault;
 }
 
 /**
@@ -30,17 +57,28 @@ interface Outcome {
  */
 export class KmsProvider implements ValueTransformer {
   readonly #settings: KmsSettings;
-  readonly #nowMs: () => number;
+  readonly #io: KmsIo;
   /** Decrypted seeds, calls in progress and failed calls, by `idOf`. */
-  readonly #seeds = new BoundedMap<Buffer | Promise<void> | Outcome>(KMS_LIMITS.seedsBytes);
-  #outage: Outcome | undefined;
-  #writing: { readonly seed: Buffer; readonly wrapped: WrappedSeed; readonly untilMs: number } | undefined;
+  readonly #seeds = new BoundedMap<Buffer | Promise<void> | Failure>(KMS_LIMITS.seedsBytes);
+  #outage: Failure | undefined;
+  #writing: (Seed & { readonly untilMs: number }) | undefined;
+  /** Set by `choose`; a promise until the first choice is made. */
+  #choice: Choice | Promise<void> | undefined;
   #health: Outcome | undefined;
   #checking: Promise<string | undefined> | undefined;
 
-  constructor(settings: KmsSettings, nowMs = () => performance.now()) {
+  constructor(settings: KmsSettings, io = nodeKms) {
     this.#settings = settings;
-    this.#nowMs = nowMs;
+    this.#io = io;
+  }
+
+  get name(): string {
+    return this.#settings.name;
+  }
+
+  /** The seed under the plugin's current key, as of the last successful `check`. */
+  get ownSeed(): Seed | undefined {
+    return this.#writing;
   }
 
   fromStorage(stored: Buffer, key: string): Revealed {
@@ -48,7 +86,8 @@ export class KmsProvider implements ValueTransformer {
     const cipher = CIPHERS[type];
     if (cipher === undefined || !isValid(wrapped)) throw new TransformError('the KMS envelope is invalid');
     const { value } = cipher(this.#seedOf(wrapped)).fromStorage(data, key);
-    return { value, isStale: type !== DERIVED || wrapped.keyId !== this.#writing?.wrapped.keyId };
+    const current = typeof this.#choice === 'object' && 'seed' in this.#choice ? this.#choice : this.#writing;
+    return { value, isStale: type !== DERIVED || wrapped.keyId !== current?.wrapped.keyId };
   }
 
   toStorage(value: Buffer, key: string): Buffer {
@@ -57,8 +96,44 @@ export class KmsProvider implements ValueTransformer {
       const problem = this.#fresh(this.#health)?.problem;
       throw problem === undefined ? new KeyPending(this.check()) : new KeyUnavailable(problem);
     }
-    const data = derivedAesGcm(writing.seed).toStorage(value, key);
-    return protocol().encodeEnvelope({ ...writing.wrapped, data, type: DERIVED });
+    const choice = this.#choice ?? writing;
+    if (choice instanceof Promise) throw new KeyPending(choice);
+    if (typeof choice === 'string') throw new KeyUnavailable(choice);
+    const data = derivedAesGcm(choice.seed).toStorage(value, key);
+    return protocol().encodeEnvelope({ ...choice.wrapped, data, type: DERIVED });
+  }
+
+  /** Overrides the seed for writing. Writes wait for the first choice, and a later one that fails changes nothing. */
+  choose(next: Promise<Choice>): Promise<void> {
+    const made: Promise<void> = next.then(
+      (choice) => {
+        this.#choice = choice;
+      },
+      (error: unknown) => {
+        if (this.#choice === made) this.#choice = `KMS plugin ${this.name} is not verified yet: ${messageOf(error)}`;
+      },
+    );
+    this.#choice ??= made;
+    return made;
+  }
+
+  /** Returns why the plugin is unhealthy or must not be used for writing, if so. */
+  async findProblem(): Promise<string | undefined> {
+    const problem = await this.check();
+    if (problem !== undefined) return problem;
+    if (this.#choice instanceof Promise) return `KMS plugin ${this.name} is not verified yet`;
+    return typeof this.#choice === 'string' ? this.#choice : undefined;
+  }
+
+  /** Asks the plugin for a seed, even a known one. Returns undefined if it rejects that. Errors: KeyUnavailable. */
+  async open(wrapped: WrappedSeed): Promise<Buffer | undefined> {
+    const result = await this.#fetch(wrapped);
+    if (Buffer.isBuffer(result)) {
+      this.#seeds.adopt(idOf(wrapped), result, SEED_BYTES);
+      return result;
+    }
+    if (result.fault === 'unavailable') throw new KeyUnavailable(result.problem);
+    return undefined;
   }
 
   /** Follows the plugin's current key, and returns why the plugin is unhealthy, if it is. */
@@ -67,7 +142,7 @@ export class KmsProvider implements ValueTransformer {
     if (known !== undefined) return known.problem;
     this.#checking ??= this.#renew()
       .then(
-        (): Outcome => ({ problem: undefined, untilMs: this.#nowMs() + KMS_LIMITS.statusMs }),
+        (): Outcome => ({ problem: undefined, untilMs: this.#io.clock.nowMs() + KMS_LIMITS.statusMs }),
         (error: unknown) => this.#failure('is not healthy', error),
       )
       .then((health) => {
@@ -79,8 +154,7 @@ export class KmsProvider implements ValueTransformer {
   }
 
   async #renew(): Promise<void> {
-    const { callPlugin } = await withKeys(protocol);
-    const { version, healthz, keyId } = await callPlugin(this.#settings, 'Status', {});
+    const { version, healthz, keyId } = await this.#io.callKms(this.#settings, 'Status', {});
     if (version !== 'v2' && version !== 'v2beta1') throw new TransformError(`its API version is "${version}", not v2`);
     // A plugin whose KMS is down still names its key, and writing with the seed of that key needs no KMS.
     const following = this.#follow(keyId);
@@ -92,17 +166,17 @@ export class KmsProvider implements ValueTransformer {
   /** Extends the time for writing with the current seed, or replaces the seed if the key has changed. */
   async #follow(keyId: string): Promise<void> {
     const current = this.#writing?.wrapped.keyId === keyId ? this.#writing : await this.#createSeed(keyId);
-    this.#writing = { ...current, untilMs: this.#nowMs() + KMS_LIMITS.writeMs };
+    this.#seeds.adopt(idOf(current.wrapped), current.seed, SEED_BYTES);
+    this.#writing = { ...current, untilMs: this.#io.clock.nowMs() + KMS_LIMITS.writeMs };
   }
 
-  async #createSeed(keyId: string): Promise<{ readonly seed: Buffer; readonly wrapped: WrappedSeed }> {
+  async #createSeed(keyId: string): Promise<Seed> {
     const seed = randomBytes(SEED_BYTES);
-    const wrapped = await protocol().callPlugin(this.#settings, 'Encrypt', { plaintext: seed, uid: randomUUID() });
+    const wrapped = await this.#io.callKms(this.#settings, 'Encrypt', { plaintext: seed, uid: randomUUID() });
     if (!isValid(wrapped)) throw new TransformError('Encrypt returned an invalid key id, ciphertext or annotation');
     if (wrapped.keyId !== keyId) throw new TransformError('Status and Encrypt returned different key ids');
     // Otherwise, a plugin that may only encrypt would go unnoticed until a restart, with all values written since.
     if (!seed.equals(await this.#decrypt(wrapped))) throw new TransformError('Decrypt does not reverse Encrypt');
-    this.#seeds.adopt(idOf(wrapped), seed, SEED_BYTES);
     return { seed, wrapped };
   }
 
@@ -112,38 +186,74 @@ export class KmsProvider implements ValueTransformer {
     if (Buffer.isBuffer(known)) return known;
     if (known instanceof Promise) throw new KeyPending(known);
     const failure = this.#fresh(known) ?? this.#fresh(this.#outage);
-    if (failure !== undefined) throw new KeyUnavailable(failure.problem);
-    const fetched = this.#decrypt(wrapped)
-      .catch((error: unknown) => {
-        const failed = this.#failure('did not decrypt the key', error);
-        if (protocol().isOutage(error)) this.#outage = failed;
-        return failed;
-      })
-      .then((result) => this.#seeds.adopt(id, result, SEED_BYTES));
+    if (failure !== undefined) throw new KeyUnavailable(failure.problem, failure.fault);
+    const fetched = this.#fetch(wrapped).then((result) => this.#seeds.adopt(id, result, SEED_BYTES));
     this.#seeds.adopt(id, fetched, SEED_BYTES);
     throw new KeyPending(fetched);
   }
 
+  /**
+   * Plugins report a missing key and an outage of their KMS with the same codes. A key therefore counts as missing only
+   * if it is rejected both before and after the plugin has encrypted and decrypted a new seed.
+   */
+  async #fetch(wrapped: WrappedSeed): Promise<Buffer | Failure> {
+    const { isOutage } = await withKeys(protocol);
+    for (let isWorking = false; ; isWorking = true) {
+      try {
+        return await this.#decrypt(wrapped);
+      } catch (error) {
+        const isDown = isOutage(error) || !(isWorking || (await this.#isWorking()));
+        const failure = this.#failure('did not decrypt the key', error);
+        if (isOutage(error)) this.#outage = failure;
+        if (isDown) return failure;
+        if (isWorking) return { ...failure, fault: 'missing-key' };
+      }
+    }
+  }
+
+  #isWorking(): Promise<boolean> {
+    return this.#io
+      .callKms(this.#settings, 'Status', {})
+      .then(({ healthz, keyId }) => (healthz === 'ok' ? this.#createSeed(keyId) : undefined))
+      .then(Boolean, () => false);
+  }
+
   async #decrypt(wrapped: WrappedSeed): Promise<Buffer> {
-    const { plaintext } = await protocol().callPlugin(this.#settings, 'Decrypt', { ...wrapped, uid: randomUUID() });
+    const { plaintext } = await this.#io.callKms(this.#settings, 'Decrypt', { ...wrapped, uid: randomUUID() });
     if (plaintext.length !== SEED_BYTES) throw new TransformError(`Decrypt returned ${plaintext.length} bytes`);
     return plaintext;
   }
 
-  #failure(what: string, error: unknown): Outcome {
+  #failure(what: string, error: unknown): Failure {
     const problem = `KMS plugin ${this.#settings.name} ${what}: ${messageOf(error)}`;
-    return { problem, untilMs: this.#nowMs() + KMS_LIMITS.failureMs };
+    return { problem, fault: 'unavailable', untilMs: this.#io.clock.nowMs() + KMS_LIMITS.failureMs };
   }
 
   #fresh<T extends { readonly untilMs: number }>(result: T | undefined): T | undefined {
-    return result !== undefined && this.#nowMs() < result.untilMs ? result : undefined;
+    return result !== undefined && this.#io.clock.nowMs() < result.untilMs ? result : undefined;
+  }
+}
+
+/** Returns the prefix of the values that a provider writes. */
+export const kmsPrefixOf = (name: string): string => `k8s:enc:kms:v2:${name}:`;
+
+/** Returns the seed of a stored value, or undefined unless it is a valid envelope of the named provider. */
+export async function seedIn(stored: Buffer, name: string): Promise<WrappedSeed | undefined> {
+  const prefix = Buffer.from(kmsPrefixOf(name));
+  if (!hasPrefix(stored, prefix)) return undefined;
+  const { decodeEnvelope } = await withKeys(protocol);
+  try {
+    const { keyId, ciphertext, annotations } = decodeEnvelope(stored.subarray(prefix.length));
+    return [{ keyId, ciphertext, annotations }].find(isValid);
+  } catch {
+    return undefined;
   }
 }
 
 let loaded: typeof import('./kms-protocol.ts') | undefined;
 
-/** Errors: KeyPending until the libraries are loaded. */
-function protocol(): NonNullable<typeof loaded> {
+/** Returns the wire formats. Errors: KeyPending until the libraries are loaded. */
+export function protocol(): NonNullable<typeof loaded> {
   if (loaded !== undefined) return loaded;
   throw new KeyPending(import('./kms-protocol.ts').then((module) => (loaded = module)));
 }

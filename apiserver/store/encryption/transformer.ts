@@ -1,3 +1,5 @@
+import type { Fault } from '../unreadable.ts';
+
 /** A decrypted value. */
 export interface Revealed {
   readonly value: Buffer;
@@ -17,10 +19,20 @@ export interface ValueTransformer {
 /** Thrown for a stored value that no key decrypts or that was modified. It never includes the value or a key. */
 export class TransformError extends Error {
   override readonly name = 'TransformError';
+  readonly fault: Fault;
+
+  constructor(message: string, fault: Fault = 'damaged') {
+    super(message);
+    this.fault = fault;
+  }
 }
 
 /** Thrown when a KMS plugin does not provide a key. The same call may succeed later. */
-export class KeyUnavailable extends TransformError {}
+export class KeyUnavailable extends TransformError {
+  constructor(message: string, fault: Fault = 'unavailable') {
+    super(message, fault);
+  }
+}
 
 /** A transformer and the prefix of the values that it writes. */
 export interface Prefixed {
@@ -31,10 +43,14 @@ export interface Prefixed {
 /** The prefix of encrypted values of every provider. */
 const ENCRYPTED = Buffer.from('k8s:enc:');
 
+/** Reports whether any provider has encrypted a value. */
+export const isEncrypted = (stored: Buffer): boolean => hasPrefix(stored, ENCRYPTED);
+
 /** Leaves values unchanged. It rejects encrypted ones, which would otherwise be mistaken for damaged objects. */
 export const identity: ValueTransformer = {
   fromStorage: (stored) => {
-    if (hasPrefix(stored, ENCRYPTED)) throw new TransformError('identity transformer tried to read encrypted data');
+    if (isEncrypted(stored))
+      throw new TransformError('identity transformer tried to read encrypted data', 'missing-key');
     return { value: stored, isStale: false };
   },
   toStorage: (value) => value,
@@ -51,7 +67,7 @@ export function firstOf(choices: readonly [Prefixed, ...Prefixed[]], otherwise: 
   const own = Buffer.from(choices[0].prefix);
   return {
     fromStorage: (stored, key) => {
-      const failures: string[] = [];
+      const failures: TransformError[] = [];
       for (const [index, { prefix, transformer }] of prefixed.entries()) {
         if (!hasPrefix(stored, prefix)) continue;
         try {
@@ -60,11 +76,12 @@ export function firstOf(choices: readonly [Prefixed, ...Prefixed[]], otherwise: 
         } catch (error) {
           if (!(error instanceof TransformError) || error instanceof KeyUnavailable) throw error;
           // An empty prefix matches everything, so a value that it cannot read may belong to a later transformer.
-          if (prefix.length > 0) failures.push(error.message);
+          if (prefix.length > 0) failures.push(error);
         }
       }
-      const [first = otherwise, ...others] = new Set(failures);
-      throw new TransformError(others.length === 0 ? first : `[${[first, ...others].join(', ')}]`);
+      const [first = otherwise, ...others] = new Set(failures.map(({ message }) => message));
+      const fault = failures.some((each) => each.fault === 'damaged') ? 'damaged' : 'missing-key';
+      throw new TransformError(others.length === 0 ? first : `[${[first, ...others].join(', ')}]`, fault);
     },
     toStorage: (value, key) => {
       const stored = writer.toStorage(value, key);
@@ -73,5 +90,6 @@ export function firstOf(choices: readonly [Prefixed, ...Prefixed[]], otherwise: 
   };
 }
 
-const hasPrefix = (bytes: Buffer, prefix: Buffer): boolean =>
+/** Reports whether the bytes begin with the prefix. */
+export const hasPrefix = (bytes: Buffer, prefix: Buffer): boolean =>
   bytes.length >= prefix.length && bytes.compare(prefix, 0, prefix.length, 0, prefix.length) === 0;

@@ -2,8 +2,8 @@
 
 import { buildServerCore, type ServerCore } from '../../../apiserver/composition/server-core.ts';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
-import { unencrypted } from '../../../apiserver/store/encryption/encryption.ts';
-import type { ValueTransformer } from '../../../apiserver/store/encryption/transformer.ts';
+import { encryptionOf } from '../../../apiserver/store/encryption/encryption.ts';
+import { identity, type ValueTransformer } from '../../../apiserver/store/encryption/transformer.ts';
 import { Cancellation } from '../../../base/cancel.ts';
 import { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
@@ -12,11 +12,13 @@ import { sleep } from '../../../io/timers.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { localClient } from '../../../member/clients/local-client.ts';
 import type { Member } from '../../../member/member.ts';
+import { followEncryption } from '../../../server/apiserver/encryption.ts';
 import { plainOptions } from '../../../server/apiserver/run.ts';
 import { Components } from '../../../server/components.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
 import type { ApiServerChild, ApiServerParent, ServerReport } from '../../../server/master/run/runtime.ts';
 import { type ServingProcess, type StartedServer, serveAssignment } from '../../../server/master/run/serve-api.ts';
+import { ENCRYPTION_FILE } from '../../../server/master/settings/convert.ts';
 import { pathsOf } from '../../../server/master/state/directory.ts';
 import { type Authorities, readAuthorities } from '../../../server/master/state/keys/authorities.ts';
 import { type ClientCertificate, describeCertificate } from '../../../server/master/state/revocations.ts';
@@ -25,6 +27,7 @@ import type { Logger } from '../../../server/process/log.ts';
 import { serviceAccounts } from '../api-servers/server.ts';
 import { requestOf, textOf } from '../api-servers/transport.ts';
 import { createHost, followPki, type Placed, ROOT } from './host.ts';
+import { kmsOf } from './kms.ts';
 import { Process } from './process.ts';
 import type { Listener, Site } from './site.ts';
 
@@ -124,12 +127,13 @@ function startCore(
   const ca = options.keys.pki.ca.certificatePem;
   // With this method, requests share the thread by their users' accounts.
   const clock: Clock = { ...host.clock, afterMicrotasks: (fire) => void host.clock.after(0, fire) };
-  const transformerOf = settings.encryption?.read().transformerOf ?? unencrypted;
+  const encryption =
+    settings.encryption && followEncryption(settings.encryption, { ...host, logger, supervisor: options.kms });
   const isAccepted = (): boolean =>
     site.otherStoreCa === undefined || site.verifier.isTrusted(pki('store-client.crt'), site.otherStoreCa);
   const core = buildServerCore({
     ...plainOptions(settings, { ...options, clock, storeClock: clock, random: host.random }),
-    ...{ kv, transformerOf, logger: { ...logger, info: () => undefined }, identity: address },
+    ...{ kv, ...encryption?.options, logger: { ...logger, info: () => undefined }, identity: address },
     ...{ clientCaPem: ca, rootCaPem: ca, serviceAccounts: serviceAccounts() },
   });
   const identify = createIdentifier(site, ca, options.guard);
@@ -157,18 +161,33 @@ function startCore(
     tls: () => ({ cert: pki('apiserver.crt'), ca }),
     respond,
   });
-  const secrets = transformerOf({ group: '', resource: 'secrets' });
+  const secrets = encryption === undefined ? identity : readSecretsKeys(placed);
   observer.onListening({ run: process, core, secrets, authorities: readAuthorities(pathsOf(ROOT, host.files)) });
-  const ready = core.start(settings.port);
+  const ready = Promise.all([core.start(settings.port), encryption?.ready]).then(() => undefined);
   ready.catch(() => undefined);
   return {
     ...{ ...core, ready, url: `https://${address}:${settings.port}` },
     findProblem: async () => (isAccepted() ? core.findProblem() : 'another store rejects its certificate'),
     close: () => {
+      encryption?.stop();
       core.retire();
       unlisten();
       core.stop();
       return core.close();
+    },
+  };
+}
+
+/** Returns a transformer in which only the name of a KMS counts. No server can write through a lost one, so all read it. */
+function readSecretsKeys({ site, volume }: Placed): ValueTransformer {
+  const config = volume.files.read(`${ROOT}/settings/${ENCRYPTION_FILE}`).toString();
+  const secrets = encryptionOf(config, () => identity)({ group: '', resource: 'secrets' });
+  return {
+    ...secrets,
+    fromStorage: (stored, key) => {
+      const [prefix = '', name] = /^k8s:enc:kms:v2:([^:]+):/.exec(String(stored)) ?? [];
+      const isLost = name !== undefined && !kmsOf(site).keys.has(name);
+      return isLost ? identity.fromStorage(stored.subarray(prefix.length), key) : secrets.fromStorage(stored, key);
     },
   };
 }

@@ -4,6 +4,7 @@ import { Prng } from '../../../base/prng.ts';
 import type { Host } from '../../../server/host/host.ts';
 import { CallError } from '../../../server/process/connection.ts';
 import { openSimArchive } from '../archive/proving-master.ts';
+import { connectKms } from './kms.ts';
 import type { Caller, Site } from './site.ts';
 import type { Volume } from './storage.ts';
 import { connectStore, dialStore } from './store-client.ts';
@@ -42,6 +43,7 @@ export function createHost(placed: Placed): Host {
         respond: async ({ headers }, { url }) =>
           respond(new URL(url).pathname, String(headers?.['authorization'])) ?? { status: 503, text: '' },
       }),
+    callKms: connectKms(site, placed),
     lookup: async (name) => [name],
     bindOnce: async () => undefined,
     openArchive: ({ target, keys }) => openSimArchive(buckets.open(target, { address, clock }), keys, prng),

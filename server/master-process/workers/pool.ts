@@ -43,6 +43,7 @@ export class WorkerPool {
   readonly #slots: readonly Slot[];
   #memberState: MemberState | undefined;
   /** That of the keys with which all workers last listened. */
+  #hasStarted = false;
   #digest: string | undefined;
 
   constructor(options: PoolOptions) {
@@ -141,7 +142,8 @@ export class WorkerPool {
         worker.listening = report;
         return this.#summarize();
       case 'ready':
-        return undefined;
+        worker.hasStarted = true;
+        return this.#summarize();
       case 'health':
         worker.health = report;
         worker.isProven ||= worker.isHealthy;
@@ -170,7 +172,11 @@ export class WorkerPool {
       report(listening);
     }
     if (this.isStarting && !all((each) => each.health !== undefined)) return;
-    if (this.isStarting) report({ type: 'ready' });
+    // A worker without its KMS reports its health before it has completed its start.
+    if (!this.#hasStarted && all((each) => each.hasStarted)) {
+      this.#hasStarted = true;
+      report({ type: 'ready' });
+    }
     this.isStarting = false;
     report(mergeHealth(running, count));
   }

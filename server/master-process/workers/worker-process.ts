@@ -23,6 +23,8 @@ export class WorkerProcess implements WorkerLoad {
   isListening = false;
   /** Whether it has ever passed its readiness checks. */
   isProven = false;
+  /** Whether it has completed its start. */
+  hasStarted = false;
   /** Its latest reports. It reports its health once it has completed its start. */
   listening: Report<'listening'> | undefined;
   health: Report<'health'> | undefined;

@@ -1,14 +1,17 @@
+import { dirname } from 'node:path';
 import { UsageError } from '../../../config/usage-error.ts';
-import { describeLostKeys } from '../settings/start-check.ts';
-import { findUnreadable, secretsPrefixOf } from '../settings/stored-secrets.ts';
+import { describeUnreadable, findKeyObstacle, GIVE_UP_FLAG } from '../settings/encryption/restored.ts';
+import { surveyObjects } from '../settings/encryption/survey.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
-import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import type { GenerationPlan } from './plan.ts';
 import type { StoreView } from './point.ts';
 import { findSettingsError, type Planner } from './prepare.ts';
 import { findMissingStores } from './settings.ts';
 
-/** Returns why a restored master in the directory with `pki` would not start, if it would not. Errors: of the store. */
+/**
+ * Returns why a restored master in the directory with `pki` would not start, if it would not. It warns of unreadable
+ * objects that are no obstacle. Errors: those of the store.
+ */
 export async function findObstacle(
   planned: GenerationPlan,
   store: StoreView,
@@ -19,11 +22,12 @@ export async function findObstacle(
   const missing = findMissingStores(known.point, flags);
   if (missing !== undefined) return new UsageError(missing);
   const fault = await findSettingsError(planned, planner);
-  const needsKeys = SETTINGS_RECORD.in(point.records)?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
-  if (fault !== undefined || !needsKeys) return fault;
-  const lost = await findUnreadable(store.under(secretsPrefixOf(settings)), settings);
-  if (lost === undefined) return undefined;
-  const isOverridden = PROVIDER_CONFIG in flags && PROVIDER_CONFIG in known.point.values;
-  const advice = isOverridden ? `. To use the keys that the cluster had at this point, omit --${PROVIDER_CONFIG}` : '';
-  return new UsageError(describeLostKeys(lost, planner.pki) + advice, { isTransient: true });
+  if (fault !== undefined || SETTINGS_RECORD.in(point.records)?.encrypts !== true) return fault;
+  const { host, pki, given } = planner;
+  if (given?.get(GIVE_UP_FLAG)) return undefined;
+  const source = { under: store.under, host, pki, flags, original: known.stored && known.point };
+  const survey = await surveyObjects(settings, source);
+  const obstacle = await findKeyObstacle(survey, source);
+  if (obstacle === undefined && survey.unreadable.length > 0) host.warn(describeUnreadable(survey, dirname(pki)));
+  return obstacle;
 }

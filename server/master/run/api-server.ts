@@ -44,7 +44,14 @@ export class MasterApiServer implements OwnApiServer {
   readonly #master: Master;
   readonly #local: LocalSettings;
   readonly #child: ApiServerChild;
-  readonly #events = new EventEmitter<{ listening: []; ready: []; healthy: []; rejected: [Error]; down: [Error] }>();
+  readonly #events = new EventEmitter<{
+    listening: [];
+    ready: [];
+    checked: [];
+    healthy: [];
+    rejected: [Error];
+    down: [Error];
+  }>();
   /** The port of the first process, which later ones keep even with --secure-port 0. */
   #port: number | undefined;
   /** Why the current process could not start. */
@@ -135,14 +142,14 @@ export class MasterApiServer implements OwnApiServer {
 
   async #restartProcess({ mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
     const { clock } = this.#master.machine;
-    const within = (timeoutMs: number, event: 'ready' | 'healthy'): Promise<void> => {
+    const within = (timeoutMs: number, event: 'checked' | 'healthy'): Promise<void> => {
       const late = () => new Error(`the API server is not ready after ${timeoutMs / 1000} s: ${this.#problem}`);
       return this.#waitFor(event, 'down').finally(clock.after(timeoutMs, () => this.#events.emit('down', late())));
     };
     await this.stop();
     if (this.#isClosed) throw new StoreError('STOPPED');
     if (this.#isHeld) throw new Error(HELD);
-    const started = within(PROCESS_LIMITS.readyMs, 'ready');
+    const started = within(PROCESS_LIMITS.readyMs, 'checked');
     this.#child.start();
     await started;
     if (mustBeReady && this.#problem !== undefined) await within(ROLLOUT_LIMITS.readyMs, 'healthy');
@@ -152,7 +159,7 @@ export class MasterApiServer implements OwnApiServer {
     return this.#master.record.adoption?.stage === 'stopped';
   }
 
-  async #waitFor(success: 'listening' | 'ready' | 'healthy', failure: 'rejected' | 'down'): Promise<void> {
+  async #waitFor(success: 'listening' | 'checked' | 'healthy', failure: 'rejected' | 'down'): Promise<void> {
     const done = new AbortController();
     const [error] = await Promise.race([success, failure].map((name) => once(this.#events, name, done)));
     done.abort();
@@ -169,6 +176,7 @@ export class MasterApiServer implements OwnApiServer {
       case 'health':
         [this.#problem, this.reconcilers] = [report.problem, report.reconcilers];
         this.#lacksWorker = report.lacksWorker === true;
+        this.#events.emit('checked');
         return report.problem === undefined && this.#events.emit('healthy');
       case 'failed':
         this.#cause = report.message;

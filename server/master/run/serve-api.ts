@@ -20,6 +20,7 @@ import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
 import { AGAIN, type Reconciler, Reconcilers } from '../reconciler/reconciler.ts';
 import { MasterGuard, type SharedEnforcement } from '../revocation/guard.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
+import { KmsAgreement } from '../settings/encryption/agreement.ts';
 import { upgradeReconciler } from '../settings/upgrade/command.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { withoutNodeTokens } from '../state/audit/events.ts';
@@ -72,8 +73,9 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
   // The file of a master that has joined or was away lacks revocations. Without a quorum, the server must listen anyway.
   const following = reconcilers.start(...guard.reconcilers(() => guarded.dropRevoked()));
   await withTimeout(host.clock, RECONCILER_LIMITS.tickMs, following, () => undefined);
+  const kms = new KmsAgreement({ kv, clock: host.clock, name: record.name, prefix: settings.storePrefix });
   const options = {
-    ...{ guard, guarded, keys: await clusterKeys(machine) },
+    ...{ kms, guard, guarded, keys: await clusterKeys(machine) },
     ownRoutes: joinRoutes({ ...host, kv, authorities, peerUrl, readSettings, logger }),
     listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
     archive: archiveSettings(given, host.environment),
@@ -91,9 +93,11 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
     (running) => running.close(),
   );
   report({ type: 'listening', port: Number(new URL(server.url).port || 443), digest: digestOf(authorities) });
-  await server.ready;
-  report({ type: 'ready' });
+  const ready = server.ready.then(() => report({ type: 'ready' }));
+  // Without its KMS, the server may never complete its start. The change that gives that KMS up must not wait for it.
+  await Promise.race([ready, kms.failed]);
   void reconcilers.start(healthReconciler(server, { reconcilers, report }));
+  await ready;
   if (!isPrimary(assignment.worker)) return;
   let { audit } = server;
   components.defer(() => {
@@ -107,6 +111,7 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
       reconcile: () => recordQueued({ machine, record }, kv, () => audit),
     },
     upgradeReconciler({ machine, kv, logger }),
+    kms.cleaner,
   );
 }
 

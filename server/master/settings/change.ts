@@ -29,7 +29,6 @@ import { addKey, areKeysSettled, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../
 import { guardsData, outlastsFlags } from '../state/settings/topics.ts';
 import { applyChanges, type Changes, type ClusterSettings, differingNames, REMOVED } from '../state/settings/values.ts';
 import { findHarm } from './harm.ts';
-import { findUnreadableSecret } from './stored-secrets.ts';
 
 export interface ChangeOptions {
   /** Accepts a change of prefix, stores, ranges or issuer that existing objects or tokens do not survive. */
@@ -37,6 +36,8 @@ export interface ChangeOptions {
   readonly isDryRun?: boolean;
   /** Checks the result. Errors: UsageError. */
   readonly validate?: (settings: ClusterSettings) => Promise<void>;
+  /** Checks a new file of keys against the stored objects, and returns the lost KMS providers that it drops. */
+  readonly checkKeys?: (current: ClusterSettings, next: ClusterSettings) => Promise<readonly string[]>;
 }
 
 /** The stored state, and the settings that all masters have confirmed. */
@@ -69,14 +70,12 @@ async function tryChange(
     pinned: [...new Set([...current.pinned, ...names])],
   };
   await options.validate?.(next);
-  const harm = findHarm(options.isForced ? withEncryptionOf(current, next) : current, next.values);
+  const lost = (PROVIDER_CONFIG in changes && (await options.checkKeys?.(current, next))) || [];
+  const harm = findHarm(options.isForced ? withEncryptionOf(current, next) : current, next.values, { lost });
   if (harm !== undefined)
     throw new UsageError(
       `${harm.name}: ${harm.effect}${harm.name === PROVIDER_CONFIG ? '' : '; --force accepts that'}`,
     );
-  const lost = PROVIDER_CONFIG in changes ? await findUnreadableSecret(io.kv, next, current) : undefined;
-  if (lost !== undefined)
-    throw new UsageError(`${PROVIDER_CONFIG}: ${lost} would be unreadable; rewrite the objects first`);
   for (const name of names) checkOverrides(io, { state, current }, { name, value: next.values[name] });
   if (SECRETS_ENCRYPTION in changes) await assertCanRewrite(io);
   if (!options.isDryRun) return propose(io, { state, current }, { next });
@@ -138,7 +137,8 @@ function settledIn(io: RolloutIo, state: ClusterState): Settled | undefined {
 /** Resolves when no change is under way. Errors: ExitError. */
 export const waitForChange = (io: RolloutIo): Promise<Settled> => waitUntil(io, () => true);
 
-function checkOverrides(
+/** Checks that no master's own flags would keep a new value from taking effect. Errors: UsageError. */
+export function checkOverrides(
   io: RolloutIo,
   { state: { masters }, current: { pinned } }: Settled,
   { name, value }: { readonly name: string; readonly value: unknown },

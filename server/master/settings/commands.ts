@@ -11,6 +11,7 @@ import { CLUSTER_NAMES } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
 import { captureValue, isShareable, trySettings } from './convert.ts';
+import { checkNewKeys } from './encryption/safety.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 
 type Say = RolloutIo['say'];
@@ -30,7 +31,7 @@ export function requireClusterName(text: string): SettingName {
 export async function setSettings(
   machine: MasterMachine,
   texts: ReadonlyMap<SettingName, string | undefined>,
-  options: Omit<ChangeOptions, 'validate'> & { readonly say: Say },
+  options: Omit<ChangeOptions, 'validate' | 'checkKeys'> & { readonly say: Say },
 ): Promise<void> {
   if (texts.has(RELEASE_FLAG))
     throw new UsageError(`${RELEASE_FLAG} needs checks of the nodes and objects; run keelson upgrade --to RELEASE`);
@@ -52,7 +53,13 @@ export async function setSettings(
   const validate = (settings: ClusterSettings): Promise<void> =>
     trySettings(settings, { machine, given, read: () => undefined });
   const change = (): Promise<void> =>
-    withChangeIo(machine, options.say, (io) => changeSettings(io, changes, { ...options, validate }));
+    withChangeIo(machine, options.say, (io) =>
+      changeSettings(io, changes, {
+        ...options,
+        validate,
+        checkKeys: (current, next) => checkNewKeys(io, { ...options, machine, current, next }),
+      }),
+    );
   const details = { names: Object.keys(changes).join() };
   await (options.isDryRun ? change() : runAudited(machine, { verb: 'post', path: 'settings', details }, change));
 }

@@ -1,6 +1,8 @@
 import { parseServiceRanges } from '../../../apiserver/allocation/service-network.ts';
 import { covers, parseCidr } from '../../../apiserver/api/meta/ip.ts';
+import type { GroupResource } from '../../../apiserver/errors.ts';
 import { parseEncryptionConfiguration } from '../../../apiserver/store/encryption/config.ts';
+import { kmsPrefixOf } from '../../../apiserver/store/encryption/kms.ts';
 import { groupResourceOf } from '../../../apiserver/store/encryption/resource-names.ts';
 import { identity } from '../../../apiserver/store/encryption/transformer.ts';
 import type { TOPICS, Topic } from '../../../config/setting.ts';
@@ -17,11 +19,18 @@ export interface Harm {
 
 type Running = Pick<ClusterSettings, 'values' | 'keys'>;
 
-/** Returns the first harm of running with `values` in a cluster. `isAlone` means that it has no other master. */
+interface Circumstances {
+  /** The cluster has no other master. */
+  readonly isAlone?: boolean;
+  /** The KMS providers that are given up. Their resources may get any new key at once. */
+  readonly lost?: readonly string[];
+}
+
+/** Returns the first harm of running with `values` in a cluster. */
 export function findHarm(
   cluster: Running,
   values: Values,
-  { isAlone = false }: { readonly isAlone?: boolean } = {},
+  { isAlone = false, lost = [] }: Circumstances = {},
 ): Harm | undefined {
   for (const [name, rule] of Object.entries(RULES)) {
     const before = itemsOf(cluster.values, name);
@@ -30,13 +39,14 @@ export function findHarm(
   }
   const next = { values, keys: cluster.keys };
   if (encryptionConfigOf(cluster) === encryptionConfigOf(next)) return undefined;
-  if (!canRead(next, cluster))
+  const resources = [cluster, next].flatMap(resourcesOf).filter((each) => !isWrittenBy(lost, cluster, each));
+  if (!canRead(next, cluster, resources))
     return {
       name: PROVIDER_CONFIG,
       effect:
-        'the stored objects would be unreadable without the key or provider that writes them now; keep that until all are rewritten',
+        'the stored objects would be unreadable without the key or provider that writes them now; keep that until all are rewritten, or if it is a lost KMS, run keelson secrets give-up',
     };
-  if (isAlone || canRead(cluster, next)) return undefined;
+  if (isAlone || canRead(cluster, next, resources)) return undefined;
   const effect = 'masters without its first key could not read new objects; first add that key in second place';
   return { name: PROVIDER_CONFIG, effect };
 }
@@ -113,14 +123,22 @@ const movedResources = (overrides: Items): string =>
 /** Returns the resources that other stores hold and that cannot move, separated by commas. */
 export const resourcesElsewhere = (values: Values): string => movedResources(itemsOf(values, 'etcd-servers-overrides'));
 
-/** Encrypts a sample of every resource that either side names. Equal names of keys prove nothing. */
-function canRead(reader: Running, writer: Running): boolean {
-  // The keys of a KMS provider are in each machine's plugin, so only its name, which is in the prefix, is compared.
-  const [read, write] = [transformersOf(reader, () => identity), transformersOf(writer, () => identity)];
-  const sample = Buffer.from('{"kind":"Sample"}');
-  return [reader, writer]
-    .flatMap((side) => encryptionConfigOf(side) ?? [])
-    .flatMap((config) => parseEncryptionConfiguration(config).resources ?? [])
-    .flatMap(({ resources = [] }) => resources.map(groupResourceOf))
-    .every((resource) => reveal(read(resource), write(resource).toStorage(sample, ''), '')?.value.equals(sample));
+const SAMPLE = Buffer.from('{"kind":"Sample"}');
+
+/** Of a KMS provider, only the name counts here. The running masters compare its keys (`encryption/agreement.ts`). */
+const withoutPlugins = (side: Running) => transformersOf(side, () => identity);
+
+function resourcesOf(side: Running): readonly GroupResource[] {
+  const config = encryptionConfigOf(side);
+  const entries = config === undefined ? [] : (parseEncryptionConfiguration(config).resources ?? []);
+  return entries.flatMap(({ resources = [] }) => resources.map(groupResourceOf));
+}
+
+const isWrittenBy = (names: readonly string[], side: Running, resource: GroupResource): boolean =>
+  names.some((name) => String(withoutPlugins(side)(resource).toStorage(SAMPLE, '')).startsWith(kmsPrefixOf(name)));
+
+/** Encrypts a sample of each resource. Equal names of keys prove nothing. */
+function canRead(reader: Running, writer: Running, resources: readonly GroupResource[]): boolean {
+  const [read, write] = [withoutPlugins(reader), withoutPlugins(writer)];
+  return resources.every((each) => reveal(read(each), write(each).toStorage(SAMPLE, ''), '')?.value.equals(SAMPLE));
 }

@@ -14,6 +14,7 @@ import { RELEASE_FLAG, releaseIn } from '../state/settings/release.ts';
 import { inheritedValues } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { sharedOf } from './convert.ts';
+import { GIVE_UP_FLAG } from './encryption/restored.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import type { LocalSettings } from './local.ts';
 import { problemsOf } from './report.ts';
@@ -27,11 +28,13 @@ interface Dependencies {
 
 /** Returns the settings with which the API server starts. Errors: UsageError if the master's own would do harm; StoreError. */
 export function chooseSettings(
-  { machine, record }: Master,
+  { machine, record, settings }: Master,
   { local: { copy, overrides }, member: { kv } }: Dependencies,
 ): Promise<StartSettings> {
-  const starting = { kv, clock: machine.clock, sealKey: readSealKey(machine), copy, overrides };
-  return record.state === 'founding' ? bootstrapSettings(starting, machine.pki) : fetchSettings(starting);
+  const starting = { kv, machine, sealKey: readSealKey(machine), copy, overrides };
+  return record.state === 'founding'
+    ? bootstrapSettings(starting, { givesUp: settings.get(GIVE_UP_FLAG) })
+    : fetchSettings(starting);
 }
 
 /** Brings `master.settings` up to date before the API server starts. Errors: UsageError; DiskError. */

@@ -26,7 +26,7 @@ export function problemsOf({ record, masters }: SettingsState): readonly Setting
     return report.differences.map((name) => ({
       master,
       problem: `--${name} on ${master} (${report.sources[name] ?? 'replaced'}) differs from the cluster's value`,
-      remedy: `see keelson config diff; give all masters the same flags, or run keelson config set`,
+      remedy: `run keelson config diff; remove --${name} on ${master} and restart it, or give all masters the same value`,
     }));
   });
   const { current, next, former } = releaseStateOf(record);

@@ -1,12 +1,10 @@
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { readState } from '../state/cluster.ts';
+import type { MasterMachine } from '../state/directory.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
-import { COPY_FILE } from '../state/settings/copy.ts';
 import { nextVersion, openRecord, openReport, type Versions, writeVersions } from '../state/settings/record.ts';
 import {
   addKey,
@@ -25,14 +23,15 @@ import {
   pick,
   withoutApplied,
 } from '../state/settings/values.ts';
+import { findKeyObstacle, giveUpAtRestore } from './encryption/restored.ts';
+import { findWorse, nameObjects, surveyObjects, valuesIn } from './encryption/survey.ts';
 import { findHarm, type Harm } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { findUnreadableSecret } from './stored-secrets.ts';
 
 /** A master whose member runs, and whose API server has not started yet. */
 export interface StartingMaster {
   readonly kv: KvClient;
-  readonly clock: Clock;
+  readonly machine: MasterMachine;
   readonly sealKey: string;
   readonly copy: KeptSettings;
   readonly overrides: Overrides;
@@ -47,7 +46,8 @@ export interface StartSettings {
 }
 
 /** Reads the cluster's settings, or uses the copy without a quorum. Errors: UsageError if the master's own do harm. */
-export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: StartingMaster): Promise<StartSettings> {
+export async function fetchSettings({ kv, machine, sealKey, copy, overrides }: StartingMaster): Promise<StartSettings> {
+  const { clock } = machine;
   // The record may be about to adopt a flag with which the previous master has just restarted.
   for (const untilMs = clock.nowMs() + SETTINGS_LIMITS.startMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const state = await readState(kv, { timeoutMs: SETTINGS_LIMITS.startMs }).catch(() => undefined);
@@ -63,10 +63,11 @@ export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: Sta
     if (harm !== undefined) throw new UsageError(describeHarm(harm));
     const own = { ...running, values: effectiveValues(running.values, overrides) };
     if (state?.record !== undefined && encryptionConfigOf(own) !== encryptionConfigOf(running)) {
-      const lost = await findUnreadableSecret(kv, own, running);
-      if (lost !== undefined)
+      const source = { under: valuesIn([kv]), host: machine };
+      const lost = await findWorse(await surveyObjects(own, source), running, source);
+      if (lost.length > 0)
         throw new UsageError(
-          `--${PROVIDER_CONFIG} lacks the key of ${lost}; rewrite the objects before you remove a key`,
+          `--${PROVIDER_CONFIG} lacks the key of ${nameObjects(lost)}; rewrite the objects before you remove a key`,
           { isTransient: true },
         );
     }
@@ -128,19 +129,23 @@ export const describeHarm = ({ name, effect }: Harm): string =>
  * are adopted when they have worked. Errors: UsageError if those make Secrets unreadable; StoreError.
  */
 export async function bootstrapSettings(
-  { kv, sealKey, copy, overrides }: StartingMaster,
-  pki: string,
+  { kv, machine, sealKey, copy, overrides }: StartingMaster,
+  { givesUp = false }: { readonly givesUp?: boolean } = {},
 ): Promise<StartSettings> {
   const state = await readState(kv);
   const stored = openRecord(state.record, sealKey)?.current;
   const base = stored !== undefined && stored.version >= copy.version ? stored : withoutApplied(copy);
-  const values = applyChanges(withoutDetached(base.values), pick(overrides.values, guardsData));
-  const changesKeys =
-    state.record?.encrypts === true &&
-    encryptionConfigOf({ ...base, values }) !== (stored && encryptionConfigOf(stored));
-  const lost = changesKeys ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
-  if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
-    throw new UsageError(describeLostKeys(lost, pki), { isTransient: true });
+  const own = pick(overrides.values, guardsData);
+  let values = applyChanges(withoutDetached(base.values), own);
+  if (state.record?.encrypts === true) {
+    const settings = { ...base, values };
+    if (givesUp) values = await giveUpAtRestore(settings, { kv, machine, flags: own });
+    else if (encryptionConfigOf(settings) !== (stored && encryptionConfigOf(stored))) {
+      const source = { under: valuesIn([kv]), host: machine, pki: machine.pki, flags: own, original: stored };
+      const obstacle = await findKeyObstacle(await surveyObjects(settings, source), source);
+      if (obstacle !== undefined) throw obstacle;
+    }
+  }
   // No other master has to learn the first key, so it encrypts at once.
   const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;
   // The data may be older than the keys.
@@ -150,7 +155,3 @@ export async function bootstrapSettings(
     throw createFailure('the settings changed during the start');
   return { copy: current, running: current, isFresh: true };
 }
-
-/** Returns the message for a restored Secret that no key opens. */
-export const describeLostKeys = (secret: string, pki: string): string =>
-  `the restored Secrets are encrypted, and no key opens ${secret}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. A KMS plugin must be running. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`;

@@ -5,8 +5,8 @@ import {
   type TransformerOf,
   unencrypted,
 } from '../../../apiserver/store/encryption/encryption.ts';
+import { type KmsIo, KmsProvider } from '../../../apiserver/store/encryption/kms.ts';
 import {
-  KeyUnavailable,
   type Revealed,
   TransformError,
   type ValueTransformer,
@@ -19,7 +19,8 @@ import { type ClusterSettings, textIn } from '../state/settings/values.ts';
 import { readPages, unchangedSince } from '../state/store.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 
-type Encrypting = Pick<ClusterSettings, 'values' | 'keys'>;
+/** The part of the settings that decides how objects are encrypted. */
+export type Encrypting = Pick<ClusterSettings, 'values' | 'keys'>;
 
 const SECRETS = { group: '', resource: 'secrets' };
 
@@ -40,51 +41,18 @@ export async function rewriteSecrets(kv: KvClient, settings: Encrypting): Promis
   for await (const page of readSecrets(kv, settings)) await Promise.all(page.map(rewrite));
 }
 
-/**
- * Returns the store's key of the first Secret that `settings` cannot decrypt, unless `before` could not either.
- * Errors: StoreError.
- */
-export async function findUnreadableSecret(
-  kv: KvClient,
-  settings: Encrypting,
-  before?: Encrypting,
-): Promise<string | undefined> {
-  async function* all(): AsyncIterable<KeyValue> {
-    for await (const page of readSecrets(kv, settings)) yield* page;
-  }
-  return findUnreadable(all(), settings, before);
-}
-
-/** Like `findUnreadableSecret`, among some Secrets. */
-export async function findUnreadable(
-  secrets: AsyncIterable<KeyValue>,
-  settings: Encrypting,
-  before?: Encrypting,
-): Promise<string | undefined> {
-  const [now, old] = [transformersOf(settings)(SECRETS), before && transformersOf(before)(SECRETS)];
-  for await (const secret of secrets) {
-    const readability = await readabilityOf(now, secret);
-    if (readability !== READABLE.yes && (!old || readability < (await readabilityOf(old, secret)))) return secret.key;
-  }
-  return undefined;
-}
+/** Returns the prefix of all objects, without a slash at the end. */
+export const storePrefixOf = ({ values }: Encrypting): string =>
+  (textIn(values, 'etcd-prefix') || '/registry').replace(/\/+$/, '');
 
 /** Returns the prefix of the Secrets in the store. */
-export const secretsPrefixOf = ({ values }: Encrypting): string =>
-  `${(textIn(values, 'etcd-prefix') || '/registry').replace(/\/+$/, '')}/secrets/`;
+export const secretsPrefixOf = (settings: Encrypting): string => `${storePrefixOf(settings)}/secrets/`;
 
-/** A value whose plugin fails may be intact, so its provider must not be removed during an outage. */
-const READABLE = { no: 0, unknown: 1, yes: 2 } as const;
-
-async function readabilityOf(transformer: ValueTransformer, { key, value }: KeyValue): Promise<number> {
-  try {
-    await withKeys(() => transformer.fromStorage(Buffer.from(value), key));
-    return READABLE.yes;
-  } catch (error) {
-    if (!(error instanceof TransformError)) throw error;
-    return error instanceof KeyUnavailable ? READABLE.unknown : READABLE.no;
-  }
-}
+/** Returns the `createKms` for the plugins of a machine. */
+export const kmsOn =
+  (host: KmsIo): CreateKms =>
+  (settings) =>
+    new KmsProvider(settings, host);
 
 export function transformersOf(settings: Encrypting, createKms?: CreateKms): TransformerOf {
   const config = encryptionConfigOf(settings);

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { withKeys } from '../../../apiserver/scheme/pending-key.ts';
 import { encryptionOf } from '../../../apiserver/store/encryption/encryption.ts';
-import { KmsProvider } from '../../../apiserver/store/encryption/kms.ts';
+import { KmsProvider, nodeKms } from '../../../apiserver/store/encryption/kms.ts';
 import { KMS_LIMITS } from '../../../apiserver/store/encryption/limits.ts';
 import { EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
+import { findWorse, surveyObjects, valuesIn } from '../../../server/master/settings/encryption/survey.ts';
 import { findHarm } from '../../../server/master/settings/harm.ts';
-import { findUnreadableSecret } from '../../../server/master/settings/stored-secrets.ts';
 import { NO_KEYS } from '../../../server/master/state/settings/values.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { eventually } from '../../kit/process.ts';
@@ -30,7 +30,8 @@ async function setUp(t: TestContext) {
   t.after(() => folder.remove());
   await plugin.start();
   const time = { nowMs: 0 };
-  const open = (timeoutMs = 30_000) => new KmsProvider({ name: 'vault', socket, timeoutMs }, () => time.nowMs);
+  const open = (timeoutMs = 30_000) =>
+    new KmsProvider({ name: 'vault', socket, timeoutMs }, { ...nodeKms, clock: { nowMs: () => time.nowMs } });
   return { plugin, time, open };
 }
 
@@ -144,8 +145,10 @@ test("the masters' settings keep a provider that values need, also while its plu
   const kv = new MemoryKv();
   const value = Buffer.concat([Buffer.from('k8s:enc:kms:v2:vault:'), await write(open())]);
   await kv.put({ ...EMPTY_PUT_REQUEST, key: KEY, value });
-  assert.equal(await findUnreadableSecret(kv, reading), undefined);
   plugin.stop();
-  assert.equal(await findUnreadableSecret(kv, plain, reading), KEY);
-  assert.equal(await findUnreadableSecret(kv, writing, reading), undefined);
+  const source = { under: valuesIn([kv]), host: nodeKms };
+  const countWorse = async (next: typeof plain) =>
+    (await findWorse(await surveyObjects(next, source), reading, source)).length;
+  assert.deepEqual([await countWorse(plain), await countWorse(writing)], [1, 0]);
+  assert.equal(findHarm(writing, plain.values, { lost: ['vault'] }), undefined);
 });

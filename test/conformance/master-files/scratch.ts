@@ -59,7 +59,7 @@ export class ScratchMaster {
     await ensureLeaves(leaves, paths);
     const start = await fetchSettings({
       kv,
-      clock: hasty(),
+      machine: { ...paths, clock: hasty() },
       sealKey: readSealKey(paths),
       copy,
       overrides: local.overrides,

@@ -16,7 +16,7 @@ import { openReport } from '../../state/settings/record.ts';
 import { releaseIn } from '../../state/settings/release.ts';
 import type { ClusterSettings } from '../../state/settings/values.ts';
 import type { Settled } from '../change.ts';
-import { transformersOf } from '../stored-secrets.ts';
+import { kmsOn, transformersOf } from '../stored-secrets.ts';
 import { blocker, type Finding } from './finding.ts';
 import { goesAway, type Transition } from './losses.ts';
 import { type Objects, summarizeLeftovers, surveyObjects } from './objects.ts';
@@ -125,7 +125,7 @@ export async function objectsOf(
     from: before.tuning.features ?? DEFAULT_FEATURES,
     to: after.tuning.features ?? DEFAULT_FEATURES,
     prefix: before.storePrefix,
-    transformerOf: transformersOf(cluster),
+    transformerOf: transformersOf(cluster, kmsOn(io.machine)),
     storeOf: (kind) => others.find(({ kinds }) => kinds.includes(kind))?.kv ?? io.kv,
   };
 }

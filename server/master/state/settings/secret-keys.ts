@@ -6,10 +6,13 @@ type Encrypting = Pick<ClusterSettings, 'values' | 'keys'>;
 export const SECRETS_ENCRYPTION = 'secrets-encryption';
 export const PROVIDER_CONFIG = 'encryption-provider-config';
 
+/** Returns a new key for AES-256, in base64. */
+export const createSecret = (): string => randomBytes(32).toString('base64');
+
 /** Returns the keys with a new one, which decrypts but does not encrypt yet. */
 export const addKey = (keys: SecretKeys): SecretKeys => ({
   ...keys,
-  all: [...keys.all, { name: `key${keys.all.length + 1}`, secret: randomBytes(32).toString('base64') }],
+  all: [...keys.all, { name: `key${keys.all.length + 1}`, secret: createSecret() }],
 });
 
 /**

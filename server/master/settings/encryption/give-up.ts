@@ -1,0 +1,135 @@
+/** `keelson secrets give-up`. */
+
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import { counted } from '../../../../base/counted.ts';
+import { printable } from '../../../../base/printable.ts';
+import { shellWord } from '../../../../base/shell-word.ts';
+import { programName } from '../../../../config/program-name.ts';
+import { createFailure, UsageError } from '../../../../config/usage-error.ts';
+import { checkRollout, type RolloutIo, retryRollout, withRolloutIo } from '../../rollout/command.ts';
+import { runAudited } from '../../state/audit/queue.ts';
+import { type MasterMachine, requireRecord } from '../../state/directory.ts';
+import { openRecord } from '../../state/settings/record.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG } from '../../state/settings/secret-keys.ts';
+import type { ClusterSettings, Values } from '../../state/settings/values.ts';
+import { checkOverrides, propose, readSettled, type Settled } from '../change.ts';
+import { ENCRYPTION_FILE } from '../convert.ts';
+import { deleteObjects, findLosses, type Loss, namesOf, withoutKms, withReplacement } from './losses.ts';
+import { GIVE_UP_FLAG } from './restored.ts';
+import { confirmOutage, confirmRejection } from './safety.ts';
+import { pluginsOf, withStores } from './survey.ts';
+
+interface GiveUpOptions {
+  /** The code of the loss to accept. Without it, the losses are only printed. */
+  readonly confirm?: string | undefined;
+  readonly say: RolloutIo['say'];
+}
+
+interface Cluster extends RolloutIo {
+  readonly machine: MasterMachine;
+  readonly settled: Settled;
+  findLosses(): Promise<readonly Loss[]>;
+}
+
+/** Prints what can be given up, or gives up one loss. It can be interrupted and repeated. Errors: UsageError, ExitError. */
+export const giveUp = (machine: MasterMachine, { confirm, say }: GiveUpOptions): Promise<void> =>
+  withRolloutIo(machine, { what: 'cannot give up objects', say }, async (io) => {
+    const settled = await readSettled(io);
+    assertSameKeys(io, settled);
+    await withStores(settled.current, { ...io, machine }, async (stores) => {
+      const cluster = { ...io, machine, settled, findLosses: () => findLosses(settled.current, stores, machine) };
+      const losses = await cluster.findLosses();
+      const loss = losses.find((each) => codeOf(each) === confirm);
+      if (loss !== undefined) {
+        const details = { loss: loss.title, objects: String(loss.objects.length) };
+        return runAudited(machine, { verb: 'post', path: 'secrets/give-up', details }, () => accept(loss, cluster));
+      }
+      say(losses.map((each) => describeLoss(each, machine)).join('\n\n') || 'There is nothing to give up.');
+      if (confirm !== undefined) throw createFailure('--confirm matches no current loss. Nothing was changed');
+    });
+  });
+
+/** The missing key may be in a master's own file, or in a change that is under way. */
+function assertSameKeys(io: RolloutIo, { state, current }: Settled): void {
+  const other = state.masters.find(({ report }) => report?.differences.includes(PROVIDER_CONFIG));
+  if (other !== undefined)
+    throw new UsageError(
+      `--${PROVIDER_CONFIG} on ${other.name} differs from the cluster's; remove it there and restart, then repeat this command`,
+    );
+  const { change = current } = openRecord(state.settings.record, io.sealKey()) ?? {};
+  if (encryptionConfigOf(change) !== encryptionConfigOf(current))
+    throw createFailure('the masters are changing their keys; repeat this command afterwards');
+}
+
+/** The code covers the objects, so that it confirms only those that the operator has seen. */
+const codeOf = (loss: Loss): string => hash('sha256', JSON.stringify([loss.title, namesOf(loss)])).slice(0, 12);
+
+const ADVICE: Readonly<Record<Loss['fault'], readonly [alternative: string, condition: string]>> = {
+  unavailable: [
+    'Nothing is lost if the KMS returns. API servers that ran before the outage may still serve these objects, so try to save them with kubectl first.',
+    'Only if it is lost for good, and a local key should replace it,',
+  ],
+  'missing-key': [
+    'Nothing is lost if the key returns to the KMS or to the file of keys.',
+    'Only if it is lost for good,',
+  ],
+  damaged: ['A backup may have earlier versions.', 'To delete these values,'],
+};
+
+function describeLoss(loss: Loss, { root, environment }: MasterMachine): string {
+  const [alternative, condition] = ADVICE[loss.fault];
+  const lines = [
+    `${loss.title}. Giving up costs ${counted(loss.objects.length, 'object')}.`,
+    ...namesOf(loss).map((name) => `  ${name}`),
+    ...(loss.objects.length > 0 ? [alternative] : []),
+    `${condition} run ${programName(environment)} secrets give-up --confirm ${codeOf(loss)} --data-dir ${shellWord(root)}`,
+  ];
+  return lines.map(printable).join('\n');
+}
+
+async function accept(loss: Loss, cluster: Cluster): Promise<void> {
+  const { provider, seed } = loss;
+  if (provider !== undefined && loss.fault === 'unavailable') return leaveKms({ ...loss, provider }, cluster);
+  const plugin = pluginsOf(cluster.settled.current, cluster.machine).find(({ name }) => name === provider);
+  if (plugin !== undefined && seed !== undefined) await confirmRejection(cluster, plugin.name, seed);
+  cluster.say(`Deleted ${counted(await deleteObjects(loss.objects), 'object')}.`);
+}
+
+/** The first change also restarts the API servers, so that none can write with a seed of the KMS afterwards. */
+async function leaveKms(loss: Loss & { readonly provider: string }, cluster: Cluster): Promise<void> {
+  const [{ provider }, { machine, settled, say }] = [loss, cluster];
+  if (requireRecord(machine).state === 'founding')
+    throw new UsageError(`this master has not completed its first start; stop it, and add --${GIVE_UP_FLAG}`, {
+      action: 'give-up-at-restore',
+    });
+  checkOverrides(cluster, settled, {
+    name: PROVIDER_CONFIG,
+    value: withoutKms(settled.current, provider)[PROVIDER_CONFIG],
+  });
+  await checkRollout(cluster, 'settings');
+  await confirmOutage(cluster, provider);
+  await changeKeys(cluster, 'giving the masters a local key', (current) => withReplacement(current, provider));
+  const now = (await cluster.findLosses()).find(({ title }) => title === loss.title);
+  if (now === undefined) throw createFailure(`the KMS ${provider} has returned. Nothing was deleted`);
+  const confirmed = new Set(namesOf(loss));
+  if (!namesOf(now).every((name) => confirmed.has(name))) {
+    say(describeLoss(now, machine));
+    throw createFailure('further objects were written meanwhile. Nothing was deleted');
+  }
+  await confirmOutage(cluster, provider);
+  say(`Deleted ${counted(await deleteObjects(now.objects), 'object')}.`);
+  await changeKeys(cluster, `removing the KMS ${provider}`, (current) => withoutKms(current, provider));
+  say(
+    `The cluster's keys are now those in ${join(machine.root, 'settings', ENCRYPTION_FILE)}. If you keep a copy of ${machine.pki} for snapshots, copy it again now.`,
+  );
+}
+
+const changeKeys = (io: RolloutIo, notice: string, edit: (current: ClusterSettings) => Values): Promise<unknown> =>
+  retryRollout(async () => {
+    await checkRollout(io, 'settings');
+    const settled = await readSettled(io);
+    const { current } = settled;
+    const next = { ...current, values: edit(current), pinned: [...new Set([...current.pinned, PROVIDER_CONFIG])] };
+    return propose(io, settled, { next, notice });
+  });
