@@ -10,7 +10,7 @@ export function inspectCommand(): Command {
   const command = leafCommand('snapshot inspect')
     .summary('print the Kubernetes objects in a snapshot file')
     .description(
-      'Reads Kubernetes objects from a snapshot of etcd or Keelson, without a server. It decodes JSON and protobuf, and decrypts with --encryption-provider-config. The exit code is 1 if an object is missing or cannot be read.',
+      'Reads Kubernetes objects from a snapshot of etcd or Keelson, without a server. It decodes JSON and protobuf, and decrypts with the keys of the master on this machine or with --encryption-provider-config. The exit code is 1 if an object is missing or cannot be read.',
     )
     .argument('<file>', 'file to read')
     .argument('[object...]', 'KIND or KIND/NAME (default: all kinds)')

@@ -1,8 +1,12 @@
 import { rangeOf } from '../../apiserver/store/object-store.ts';
 import { pagesUnder } from '../../apiserver/store/pages.ts';
-import { checkStore, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
+import type { Fault } from '../../apiserver/store/unreadable.ts';
+import { checkStore, type Finding, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
+import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { StoreError } from '../../base/store-error.ts';
+import { programName } from '../../config/program-name.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { DiskError } from '../../io/interfaces.ts';
@@ -14,7 +18,7 @@ import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { CheckStoreSettings } from '../flags/check-store-options.ts';
 
 /** The output of `keelson check-store -o json`. */
-export interface CheckReport extends StoreCheck {
+export interface CheckReport extends Omit<StoreCheck, 'workingKeys'> {
   readonly prefix: string;
   readonly revision: number;
 }
@@ -25,8 +29,17 @@ const PAGE_OBJECTS = 100;
 /** Runs the check. Errors: UsageError for an unreadable file; ExitError for an unreachable store. */
 export async function runCheck(settings: CheckStoreSettings): Promise<CheckReport> {
   const { source, prefix } = settings;
-  const check = 'snapshot' in source ? checkFile(source.snapshot, settings) : checkRunning(source.connection, settings);
-  return { prefix, ...(await check) };
+  const checks = await Promise.all(
+    'snapshot' in source
+      ? [checkFile(source.snapshot, settings)]
+      : source.connections.map((each) => checkRunning(each, settings)),
+  );
+  return {
+    prefix,
+    revision: checks[0]?.revision ?? 0,
+    objects: checks.reduce((sum, { objects }) => sum + objects, 0),
+    findings: checks.flatMap(({ findings }) => findings),
+  };
 }
 
 async function checkFile(path: string, settings: CheckStoreSettings): Promise<Omit<CheckReport, 'prefix'>> {
@@ -71,15 +84,35 @@ async function checkRunning(
   }
 }
 
-/** Returns one line for each finding, and a summary. */
-export function reportText({ prefix, revision, objects, findings }: CheckReport): string {
+/** Returns one line for each finding, the remedies, and a summary. */
+export function reportText({ prefix, revision, objects, findings }: CheckReport, { root }: CheckStoreSettings): string {
   if (objects === 0) return `No objects under ${prefix}/ at revision ${revision}. Is --etcd-prefix right?\n`;
-  const lines = findings.map(({ key, problem, reason, fields = [] }) =>
+  const waiting = findings.filter(({ fault }) => fault === 'unavailable');
+  const found = findings.filter(({ fault }) => fault !== 'unavailable');
+  const lines = found.map(({ key, problem, reason, fields = [] }) =>
     printable(`${key}: ${problem}: ${reason}${fields.length === 0 ? '' : `: ${fields.join(', ')}`}`),
   );
+  if (waiting.length > 0)
+    lines.push(
+      printable(
+        `Not checked: ${counted(waiting.length, 'object')}, because a KMS is unavailable here (${waiting[0]?.reason}). Start its plugin, and check again.`,
+      ),
+    );
   const result =
     findings.length === 0
       ? 'Keelson reads all of them and writes them back unchanged'
-      : `${findings.length} need attention`;
-  return [...lines, `Checked ${objects} objects at revision ${revision}: ${result}.`, ''].join('\n');
+      : `${found.length} need attention`;
+  const summary = `Checked ${objects - waiting.length} objects at revision ${revision}: ${result}.`;
+  return [...lines, ...adviceFor(found, root), summary, ''].join('\n');
+}
+
+function* adviceFor(findings: readonly Finding[], root: string | undefined): Iterable<string> {
+  const has = (wanted: Fault): boolean => findings.some(({ fault }) => fault === wanted);
+  if (has('missing-key'))
+    yield 'Objects whose key is missing may be intact: add it to the KMS or to --encryption-provider-config.';
+  if (root === undefined) return;
+  if (has('unsupported'))
+    yield 'Objects of an unknown version or with invalid fields can be repaired (docs/replacing/existing-data.md).';
+  if (has('damaged') || has('missing-key'))
+    yield `To see how to continue without what is damaged or lost, run ${programName(process.env)} secrets give-up --data-dir ${shellWord(root)}`;
 }

@@ -21,12 +21,13 @@ import { lockedDirectory } from '../../server/process/locked-directory.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { say } from '../commands/output.ts';
 import type { FORK_FLAGS } from '../flags/fork-flags.ts';
+import { findMasterData, forOtherData } from '../flags/stored-data.ts';
 import { detachedLine } from '../up/detach.ts';
 
 /** Writes a source as a saved fork. Errors: those of `readFork`; UsageError if the file cannot be created. */
 export async function saveFork(source: Given, path: string): Promise<void> {
   if (existsSync(path)) throw new UsageError(`--save: ${path} already exists`);
-  const image = await readFork(source);
+  const image = await readFork(source, forOtherData(findMasterData()));
   await writeFile(path, await encodeFork(image), { flag: 'wx', mode: 0o600 }).catch((error: Error) => {
     throw new UsageError(`--save: ${error.message}`);
   });
@@ -43,7 +44,7 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
   // The kubeconfig in the directory of a real cluster must not be replaced.
   if (existsSync(dataDir) && readdirSync(dataDir).length > 0 && !existsSync(join(dataDir, FORK_MARKER)))
     throw new UsageError(`--data-dir: ${dataDir} is neither empty nor the directory of a fork`);
-  const image = await readFork(source);
+  const image = await readFork(source, forOtherData(findMasterData()));
   // A detached fork outlives the reader of its output.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const interrupted = new Promise((resolve) => {

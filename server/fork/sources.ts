@@ -40,8 +40,11 @@ const SOURCES: Readonly<Record<string, readonly string[]>> = {
   kubeconfig: ['context'],
 };
 
-/** Reads the source that `FORK_SOURCE_FLAGS` name, and writes nothing. Errors: UsageError, ExitError, ArchiveError. */
-export async function readFork(given: Given): Promise<ForkImage> {
+/**
+ * Reads the source that `FORK_SOURCE_FLAGS` name, and writes nothing. `local` has the prefix and keys for a
+ * snapshot, unless flags name others. Errors: UsageError, ExitError, ArchiveError.
+ */
+export async function readFork(given: Given, local: Partial<CheckOptions> = {}): Promise<ForkImage> {
   const flags = parseFlags(FORK_SOURCE_FLAGS, given);
   const [source, second] = Object.keys(SOURCES).filter((name) => given.has(name));
   if (source === undefined || second !== undefined || given.get(source) === '')
@@ -49,20 +52,20 @@ export async function readFork(given: Given): Promise<ForkImage> {
   const idle = [...given.keys()].find((name) => ![source, 'keep-secrets', ...(SOURCES[source] ?? [])].includes(name));
   if (idle !== undefined) throw new UsageError(`--${idle} does not apply to this kind of source`);
   const builder = new ImageBuilder({ keepsSecrets: flags.get('keep-secrets') });
-  if (source === 'file') await readFile(flags, builder);
+  if (source === 'file') await readFile(flags, builder, local);
   else if (source === 'kubeconfig') await readRunningCluster(readContext(flags), builder);
   else await readArchive(given, builder);
   return builder.finish();
 }
 
 /** A file is never taken for a kubeconfig, because that can name a program to run. */
-async function readFile(flags: SourceFlags, builder: ImageBuilder): Promise<void> {
+async function readFile(flags: SourceFlags, builder: ImageBuilder, local: Partial<CheckOptions>): Promise<void> {
   const path = flags.get('file');
   try {
     const file = await nodeDisk.open(path, 'read');
     try {
       if (isSavedFork(await file.read(0, 2))) await readSavedFork(path, builder);
-      else await readStore(await currentValues(file), builder, { flags, files: new Map() });
+      else await readStore(await currentValues(file), builder, { flags, files: new Map(), local });
     } finally {
       await file.close();
     }
@@ -103,9 +106,14 @@ function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
 async function readStore(
   values: Pick<BackendValues, 'under'>,
   builder: ImageBuilder,
-  { flags, files }: { readonly flags: SourceFlags; readonly files: Files },
+  {
+    flags,
+    files,
+    local,
+  }: { readonly local?: Partial<CheckOptions>; readonly flags: SourceFlags; readonly files: Files },
 ): Promise<void> {
   const given: Partial<CheckOptions> = {
+    ...local,
     ...(flags.has('etcd-prefix') && { prefix: storePrefix(flags.get('etcd-prefix')) }),
     ...(flags.has('encryption-provider-config') && {
       transformerOf: readTransformers(flags.get('encryption-provider-config')),
