@@ -1,7 +1,11 @@
 import type { Command } from 'commander';
 import { isDefaultFileHidden } from '../../config/default-file.ts';
+import type { Given } from '../../config/flag.ts';
+import { givenDirectory } from '../../config/master-flags.ts';
+import { programName } from '../../config/program-name.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import type { Host } from '../../server/host/host.ts';
+import type { Selection } from '../../server/master/status/advice.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { describeBlank, STATUS_FLAGS, type StatusSettings, statusSettings } from '../flags/status-options.ts';
 import { leafCommand } from './leaf.ts';
@@ -35,13 +39,20 @@ Examples:
     const host = await localHost();
     await assertNotBlank(settings, host);
     const cluster = await observeCluster({ ...settings, host });
-    const problems = findProblems(cluster, Date.now());
+    const selection = selectionOf(given);
+    const problems = findProblems(cluster, Date.now(), selection);
     if (settings.json) command.setOptionValue('output', 'json');
     const notes = findNotes(cluster, Date.now());
-    const program = process.env['SUDO_USER'] ? 'sudo keelson' : 'keelson';
-    print({ ...cluster, notes, problems }, formatStatus(cluster, problems, { notes, program }));
+    const program = programName(process.env);
+    print({ ...cluster, notes, problems }, formatStatus(cluster, problems, { notes, program, ...selection }));
     if (settings.check && problems.length > 0) exit(EXIT.failure);
   });
+}
+
+/** A password is not repeated. */
+function selectionOf(given: Given): Selection {
+  const names = ['endpoints', 'cacert', 'cert', 'key'].filter((name) => given.has(name));
+  return { dataDir: givenDirectory(given), connection: names.flatMap((name) => [`--${name}`, given.get(name) ?? '']) };
 }
 
 /** Errors: ExitError if this machine has neither a master's data nor a member at the default endpoint. */

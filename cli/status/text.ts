@@ -1,5 +1,6 @@
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import { sizeText } from '../../base/size-text.ts';
+import { completeCommands, type Selection } from '../../server/master/status/advice.ts';
 import { describeBackup } from '../../server/master/status/backup.ts';
 import type { MemberStatus, Observation, OtherStoreStatus } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
@@ -9,16 +10,24 @@ import { columns } from '../run/columns.ts';
 export function formatStatus(
   cluster: Observation,
   problems: readonly Problem[],
-  { notes = [], program = 'keelson' }: { readonly notes?: readonly string[]; readonly program?: string } = {},
+  {
+    notes = [],
+    program = 'keelson',
+    ...selection
+  }: Selection & { readonly notes?: readonly string[]; readonly program?: string } = {},
 ): string {
-  const lines = problems.flatMap(({ problem, remedy }) => [
-    `- ${problem}`,
-    `  Remedy: ${remedy.replaceAll('run keelson ', `run ${program} `)}.`,
-  ]);
+  const lines = problems.flatMap(({ problem, remedy }) => [`- ${problem}`, `  Remedy: ${remedy}.`]);
   const verdict = problems.length === 0 ? 'No problems found.' : [`Problems: ${problems.length}`, ...lines].join('\n');
   // Names and reasons come from servers, and must not control the terminal.
-  const parts = [formatCluster(cluster), ...notes.map((note) => `Note: ${note}.`), verdict];
-  return parts.join('\n\n').replace(/(?!\n)\p{Cc}/gu, '?');
+  const parts = [
+    completeCommands(formatCluster(cluster), selection),
+    ...notes.map((note) => `Note: ${note}.`),
+    verdict,
+  ];
+  return parts
+    .join('\n\n')
+    .replaceAll('run keelson ', `run ${program} `)
+    .replace(/(?!\n)\p{Cc}/gu, '?');
 }
 
 function formatCluster(cluster: Observation): string {
@@ -56,7 +65,7 @@ function memberRow(member: MemberStatus): readonly string[] {
 
 const ADOPTION = {
   following: 'etcd is still the store. When all masters run Keelson, run keelson adopt --finish',
-  abandoned: 'it was abandoned. Run keelson adopt --abandon on each master',
+  abandoned: 'it was abandoned. On each master, run keelson adopt --abandon',
   stopped: 'keelson adopt --export has stopped the API servers. Continue with --revert, or undo it with --finish',
 };
 
@@ -84,8 +93,11 @@ function* summaryLines(cluster: Observation): Iterable<string> {
 
 function formatUnreadable({ count, objects }: UnreadableReport): string {
   return [
-    `Unreadable objects: ${count}. Lists that include them fail; \`keelson check-store\` finds all of them.`,
-    ...objects.map(({ key, reason }) => `  ${JSON.stringify(key)}: ${reason}`),
+    `Unreadable objects: ${count}. Lists that include them fail.`,
+    ...objects.map(
+      ({ key, reason, fault }) =>
+        `  ${JSON.stringify(key)}: ${reason}${fault === 'unavailable' ? ' until its KMS returns' : ''}`,
+    ),
   ].join('\n');
 }
 

@@ -179,6 +179,26 @@ groups:
         for: 3m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} cannot read {{ $value }} stored {{ $labels.resource }}' }
+      - alert: KeelsonKmsUnavailable
+        expr: keelson_master_kms_unavailable_plugins > 0 or keelson_apiserver_unreadable_resources{fault="unavailable"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} reports an outage of a KMS; the stored objects are intact' }
+      - alert: KeelsonKmsRejectsKey
+        expr: keelson_master_kms_rejected_keys > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations: { summary: 'The KMS plugin of a master rejects a key of the cluster' }
+      - alert: KeelsonKeyMissing
+        expr: keelson_apiserver_unreadable_resources{fault="missing-key"} > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} lacks a key of stored {{ $labels.resource }}' }
+      - alert: KeelsonControllersPaused
+        expr: keelson_controllers_paused > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: 'The controllers are paused, so no Pod is scheduled or replaced' }
       - alert: ApiServerSlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le)

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Command } from 'commander';
+import type { Fault } from '../../apiserver/store/unreadable.ts';
+import { addCommands } from '../../cli/program.ts';
 import { formatStatus } from '../../cli/status/text.ts';
 import { locateApiServers } from '../../server/master/state/registration.ts';
+import { commandsIn } from '../../server/master/status/advice.ts';
 import { findNotes, findProblems } from '../../server/master/status/diagnose.ts';
 import type { MemberStatus, Observation } from '../../server/master/status/observation.ts';
 import { PROBLEMS, type ProblemKind } from '../../server/master/status/problems.ts';
@@ -37,6 +42,14 @@ const member = (change: Partial<MemberStatus>, name = 'm2'): Partial<Observation
 const failing = member({ failingReconcilers: ['files'] });
 const controllers = (change: object): Partial<Observation> => ({
   controllers: { leader: 'm1', failures: [{ ...failure, ...change }] },
+});
+
+const withoutKms = { ...api, ready: false, kmsProblem: 'sealed' };
+const unreadable = (fault: Fault) => ({ unreadable: { count: 1, objects: [{ key: '/a', reason: '', fault }] } });
+const rejection = (readers: readonly string[]): Partial<Observation> => ({
+  ...unreadable('missing-key'),
+  apiServers: [withoutKms],
+  rejectedKeys: [{ provider: 'vault', keyId: 'k1', readers, rejecters: ['m1'], isProposed: false }],
 });
 
 const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] = [
@@ -91,6 +104,14 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [{ missingRoutes: [{ server: 'm1', service: 'a/b', reason: 'timeout' }] }, 'no-route-to-pods', 'm1 has no route'],
   [{ unreadable: { count: 2, objects: [] } }, 'unreadable-objects', 'unreadable: 2'],
   [member({ certificate: { name: 'a', expires: '2030-01-30' } }), 'certificate', 'm2 is valid only until 2030-01-30'],
+  [unreadable('damaged'), 'unreadable-objects', 'unreadable: 1'],
+  [unreadable('unavailable'), 'kms-unavailable', '/a cannot be read until'],
+  [unreadable('missing-key'), 'key-missing', 'lacks the key of /a'],
+  [{ ...unreadable('unavailable'), apiServers: [withoutKms] }, 'kms-unavailable', 'on m1: sealed'],
+  [rejection([]), 'key-missing', 'vault rejects the key "k1" on m1'],
+  [rejection(['m2']), 'kms-differs', 'on m1, but not on m2'],
+  [{ controllers: { leader: 'm1', isPaused: true, failures: [] } }, 'controllers-paused', 'are paused'],
+  [member({ role: 'down', error: 'untrusted', isUntrusted: true }), 'member-down', 'untrusted'],
   [{ rotationStep: 2 }, 'ca-rotation', 'unfinished'],
   [{ rotationStep: 2, rotationAwaits: ['m3'] }, 'ca-rotation', 'at step 2 of 3, and waits for m3'],
   [{ rotationStep: 3, rotationStopped: 'm2 is not ready' }, 'ca-rotation', 'stopped at step 3 of 3: m2 is not ready'],
@@ -108,6 +129,47 @@ for (const [change, kind, text] of CASES)
     const found = findProblems({ ...HEALTHY, ...change }, NOW_MS).map((each) => `${each.kind}: ${each.problem}`);
     assert.match(found.join('\n'), new RegExp(`^${kind}: .*${text}.*$`));
   });
+
+test('nothing is to be given up while another master may read it', () => {
+  const oneDown = { ...unreadable('unavailable'), apiServers: [withoutKms, { ...api, master: 'm2' }] };
+  for (const change of [oneDown, rejection(['m2']), unreadable('unavailable')])
+    assert.doesNotMatch(JSON.stringify(findProblems({ ...HEALTHY, ...change }, NOW_MS)), /give-up|delete/);
+});
+
+test('a shell and the parser accept every advised command, and it selects the same master', async () => {
+  const selection = { dataDir: "/srv/it's; (a), b. c" };
+  const clusters = [...CASES.map(([change]) => change), { adoption: 'following' }, { adoption: 'abandoned' }] as const;
+  const texts = clusters.map((change) => {
+    const cluster = { ...HEALTHY, ...change };
+    return formatStatus(cluster, findProblems(cluster, NOW_MS, selection), selection);
+  });
+  const commands = texts.flatMap(commandsIn);
+  assert.deepEqual(texts.join('\n').match(/(?<!run )keelson \w+.*/g), null);
+  assert.ok(commands.some((line) => line.startsWith('keelson cluster remove m2 --data-dir ')));
+  for (const line of new Set(commands)) {
+    const words = execFileSync('sh', ['-c', `printf '%s\\n' ${line}`], { encoding: 'utf8' })
+      .split('\n')
+      .slice(1, -1);
+    assert.equal((await parse(words))?.opts()['dataDir'], selection.dataDir, line);
+  }
+});
+
+/** Returns the command that the words select, and does not run it. */
+async function parse(words: readonly string[]): Promise<Command | undefined> {
+  const [program, root] = [new Command(), new Command()];
+  addCommands(program, () => undefined);
+  let selected: Command | undefined;
+  const disarm = (command: Command): Command => {
+    command.exitOverride().commands.forEach(disarm);
+    return command.action(() => {
+      selected = command;
+    });
+  };
+  // A new parent leaves out the hook of sudo.
+  for (const command of program.commands) root.addCommand(disarm(command));
+  await root.exitOverride().parseAsync(words, { from: 'user' });
+  return selected;
+}
 
 test('a member with another CA is not to be started', () => {
   const error = 'self-signed certificate in certificate chain';

@@ -9,6 +9,8 @@ import type { LocatedServer } from '../state/registration.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import type { ApiServerStatus, NotChecked } from './observation.ts';
 
+const KMS_CHECK = 'kms-providers';
+
 interface ProbeOptions {
   readonly host: Host;
   readonly access: Access;
@@ -51,12 +53,24 @@ async function probeApiServer(
   const connections = { send: (request: HttpRequest) => host.send(access, request) };
   const { state, problem, failedChecks = [] } = await probeReadiness(connections, { url, timeoutMs });
   if (state === 'ready') return { ...server, ready: true, responds: true };
-  const [check] = failedChecks;
+  // Without its KMS, a server may also fail the checks of its start.
+  const check = failedChecks.includes(KMS_CHECK) && !failedChecks.includes('etcd') ? KMS_CHECK : failedChecks[0];
   const detail =
     check === undefined
       ? undefined
       : await connections.send({ url: `${url}/readyz/${check}`, timeoutMs }).catch(() => undefined);
-  const reason = detail?.status === 500 && detail.text.replace(/^internal server error:|\s+/g, ' ').trim();
-  const error = reason ? `${problem} (${reason.slice(0, STATUS_LIMITS.maxReasonChars)})` : problem;
-  return { ...server, ready: false, responds: state !== 'down', error };
+  const reason =
+    detail?.status === 500 &&
+    detail.text
+      .replace(/^internal server error:|\s+/g, ' ')
+      .trim()
+      .slice(0, STATUS_LIMITS.maxReasonChars);
+  const error = reason ? `${problem} (${reason})` : problem;
+  return {
+    ...server,
+    ready: false,
+    responds: state !== 'down',
+    error,
+    ...(check === KMS_CHECK && { kmsProblem: reason || problem }),
+  };
 }

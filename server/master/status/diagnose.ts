@@ -1,14 +1,24 @@
 import { describeEndedNode } from '../../../base/node-life.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
 import { describeGeneration } from '../state/generation/generation.ts';
+import { commandsIn, completeCommands, type Selection } from './advice.ts';
 import { describeProof, findUnshared } from './backup.ts';
+import { diagnoseKeys } from './keys.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
-import { PROBLEMS, type Problem, type ProblemKind, type Remedy } from './problems.ts';
+import { PROBLEMS, type Problem, problemOf, type Remedy } from './problems.ts';
 
 /** Returns the problems of a cluster, those of the store first. It returns none only if no check has failed. */
-export function findProblems(cluster: Observation, nowMs: number): readonly Problem[] {
+export const findProblems = (cluster: Observation, nowMs: number, selection: Selection = {}): readonly Problem[] =>
+  diagnose(cluster, nowMs).map((found) => ({
+    ...found,
+    problem: found.kind === 'reconciler-failing' ? completeCommands(found.problem, selection) : found.problem,
+    remedy: completeCommands(found.remedy, selection),
+  }));
+
+function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
   const problems = [
     ...diagnoseStore(cluster),
     ...cluster.members.flatMap((member) =>
@@ -19,6 +29,7 @@ export function findProblems(cluster: Observation, nowMs: number): readonly Prob
     ),
     ...diagnoseBackup(cluster),
     ...diagnoseApiServers(cluster),
+    ...diagnoseKeys(cluster),
     ...diagnoseChanges(cluster),
     ...diagnoseOtherStores(cluster, nowMs),
   ];
@@ -47,11 +58,6 @@ export function findNotes({ members, rejectedBalancer }: Observation, nowMs: num
   return notes;
 }
 
-function problemOf(kind: ProblemKind, problem: string, given: Remedy | string = PROBLEMS[kind]): Problem {
-  const { remedy, actions }: Remedy = typeof given === 'string' ? { remedy: given } : given;
-  return { kind, problem, remedy, ...(actions && { actions }) };
-}
-
 /** The usual remedies would give a replaced cluster its majority back, and both would accept writes. */
 const remedyIfReplaced = ({ members }: Observation): Remedy | undefined =>
   members.some(({ isDisplaced }) => isDisplaced)
@@ -62,12 +68,18 @@ const remedyIfReplaced = ({ members }: Observation): Remedy | undefined =>
       }
     : undefined;
 
-function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): Remedy | undefined {
-  if (!isUntrusted) return remedyIfReplaced(cluster);
+const removalOf = (member: MemberStatus): string => `run keelson cluster remove ${shellWord(nameOf(member))}`;
+
+const startOrRemove = (kind: 'member-down' | 'learner', member: MemberStatus): Remedy => ({
+  actions: ['start', 'remove'],
+  remedy: `${PROBLEMS[kind].remedy}; if it is gone for good and the others have a quorum, ${removalOf(member)}`,
+});
+
+function remedyForDown(member: MemberStatus, cluster: Observation): Remedy {
+  if (!member.isUntrusted) return remedyIfReplaced(cluster) ?? startOrRemove('member-down', member);
   return {
     actions: ['remove', 'rejoin', 'resume'],
-    remedy:
-      'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again; after keelson cluster resume, instead stop all masters and repeat that command on each',
+    remedy: `it has another CA; if it lost its data and founded a new cluster, ${removalOf(member)}, move its data away and join again; if you have resumed this cluster, instead stop all masters, and on each, run keelson cluster resume`,
   };
 }
 
@@ -116,7 +128,12 @@ function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<P
   const name = nameOf(member);
   const leader = cluster.members.find((other) => nameOf(other) === cluster.leader);
   const lag = leader?.followerLag?.[member.id] ?? 0;
-  if (member.isLearner) yield problemOf('learner', `${name} is a learner, and does not count toward the quorum`);
+  if (member.isLearner)
+    yield problemOf(
+      'learner',
+      `${name} is a learner, and does not count toward the quorum`,
+      startOrRemove('learner', member),
+    );
   else if (member.hasSeceded)
     yield problemOf(
       'member-down',
@@ -188,7 +205,7 @@ export function* diagnoseBackup({
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy. An earlier cluster counts for ten minutes after its last write',
+        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find the timeline of a copy, run keelson backup list. An earlier cluster counts for ten minutes after its last write',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)
@@ -207,25 +224,23 @@ export function* diagnoseBackup({
     yield problemOf('backup-unproven', `the backup is not proven: ${describeProof(ofLeader.proof)}`);
 }
 
-function* diagnoseApiServers({
-  apiServers,
-  controllers,
-  unreadable,
-  missingRoutes = [],
-}: Observation): Iterable<Problem> {
-  for (const { url, master, isPortAssumed, ready, responds, error } of apiServers) {
+function* diagnoseApiServers({ apiServers, controllers, missingRoutes = [] }: Observation): Iterable<Problem> {
+  for (const { url, master, isPortAssumed, ready, responds, error, kmsProblem } of apiServers) {
     const server = `the API server ${master === undefined ? `at ${url}` : `of ${master}`}`;
     if (!responds)
       yield problemOf(
         'apiserver-down',
         `${server} is unreachable${isPortAssumed ? ' at its assumed port' : ''}: ${error}`,
       );
-    else if (!ready) yield problemOf('apiserver-not-ready', `${server} is not ready: ${error}`);
+    else if (!ready && kmsProblem === undefined)
+      yield problemOf('apiserver-not-ready', `${server} is not ready: ${error}`);
   }
   const reports = apiServers.map(({ url, master: name = url, shortages = [] }) => ({ name, shortages }));
   for (const shortage of mergeShortages(reports))
     yield problemOf(`${shortage.resource}-shortage`, describeShortage(shortage));
   if (controllers?.leader === null) yield problemOf('no-controllers', 'no API server runs the controllers');
+  if (controllers?.isPaused)
+    yield problemOf('controllers-paused', 'the controllers are paused, so no Pod is scheduled or replaced');
   for (const { server, isFailing, lastFailure, skipped } of controllers?.failures ?? []) {
     if (isFailing) yield problemOf('controllers-failing', `the controllers of ${server} keep failing: ${lastFailure}`);
     for (const { controller, object } of skipped)
@@ -233,8 +248,6 @@ function* diagnoseApiServers({
   }
   for (const { server, service, reason } of missingRoutes)
     yield problemOf('no-route-to-pods', `${server} has no route to the Pods of service ${service}: ${reason}`);
-  if (unreadable !== undefined)
-    yield problemOf('unreadable-objects', `stored objects are unreadable: ${unreadable.count}`);
 }
 
 /** Finds unfinished changes of the version, the CAs and the settings. */
@@ -255,7 +268,7 @@ function diagnoseRotation({
   const problem = 'the rotation of the CAs is unfinished';
   if (reason !== undefined)
     return problemOf('ca-rotation', `${problem}, and has stopped at step ${step} of 3: ${reason}`, {
-      remedy: `fix that, and run keelson certs rotate --ca${step === 3 ? ' --finish' : ''} again`,
+      remedy: `fix that, and run keelson certs rotate --ca${step === 3 ? ' --finish' : ''}`,
       actions: [step === 3 ? 'finish-rotation' : 'rotate-cas'],
     });
   if (step === 2 && awaited === undefined) return problemOf('ca-rotation', problem);
@@ -267,9 +280,18 @@ function diagnoseRotation({
   );
 }
 
+const OF_OTHER_STORE =
+  "read the logs of that store's members, and start or replace them (docs/operating/several-stores.md)";
+
 function* diagnoseOtherStores({ otherStores = [] }: Observation, nowMs: number): Iterable<Problem> {
   for (const { resources, status, error = '' } of otherStores) {
-    const problems = status === undefined ? [problemOf('member-down', error)] : findProblems(status, nowMs);
-    for (const found of problems) yield { ...found, problem: `store for ${resources.join(', ')}: ${found.problem}` };
+    const problems = status === undefined ? [problemOf('member-down', error)] : diagnose(status, nowMs);
+    // On a master, the usual commands would change the main store.
+    for (const { kind, problem, remedy } of problems)
+      yield problemOf(
+        kind,
+        `store for ${resources.join(', ')}: ${problem}`,
+        commandsIn(remedy).length > 0 ? OF_OTHER_STORE : remedy,
+      );
   }
 }

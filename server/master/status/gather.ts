@@ -18,6 +18,7 @@ import { type ClusterState, readCluster } from '../state/cluster.ts';
 import type { MasterRecord } from '../state/directory.ts';
 import { describeGeneration } from '../state/generation/generation.ts';
 import { stepOf, stopReasonOf } from '../state/keys/rotation.ts';
+import { readRejectedKeys } from '../state/kms.ts';
 import { locateApiServers, readRegistrations, registrationOf } from '../state/registration.ts';
 import { releaseStateOf } from '../state/settings/release.ts';
 import { observeApiServer, readRejectedBalancer } from './api-servers.ts';
@@ -189,12 +190,13 @@ async function observeControlPlane(
   const hasMasters = servers === ofMasters;
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
-  const [apiServers, controllers, routes = [], state, generations] = await Promise.all([
+  const [apiServers, controllers, routes = [], state, generations, rejectedKeys = []] = await Promise.all([
     Promise.all(servers.map((server) => observeApiServer(server, { host, access, timeoutMs, notChecked }))),
     read('controllers', (kv, call) => readControllers(kv, prefix, call)),
     read('routes to Pods', readRouteReports),
     hasMasters ? read('rollouts', (kv, call) => readCluster(kv, { ...call, serializable: true })) : undefined,
     hasMasters ? read('generations', readGenerations) : undefined,
+    hasMasters ? read('the keys of the KMS', readRejectedKeys) : undefined,
   ]);
   if (state?.settings.record?.hasUnchecked) notChecked.push(UNCHECKED_ARCHIVE);
   const url = state && apiServers.find(({ ready }) => ready)?.url;
@@ -211,6 +213,7 @@ async function observeControlPlane(
     }),
     ...(state && describeRollouts(state)),
     ...generations,
+    ...(rejectedKeys.length > 0 && { rejectedKeys }),
   };
 }
 
@@ -230,10 +233,10 @@ function describeRollouts(state: ClusterState): Partial<Observation> {
   };
 }
 
-/** It is no problem that an operator could always solve: the archive may be gone for good. */
 const UNCHECKED_ARCHIVE: NotChecked = {
-  subject: 'revocations and replaced CAs from before the last recovery',
-  reason: 'its archive was unreachable or needs another key, so such credentials may work until the masters read it',
+  subject: 'settings, revocations and replaced CAs from before the last recovery',
+  reason:
+    'its archive was unreachable or needs another key, so withdrawn credentials may work until the masters read it; if it is gone for good, repeat those changes and run keelson backup forget',
   failed: false,
 };
 
@@ -251,11 +254,12 @@ async function readGenerations(kv: KvClient, call: CallOptions): Promise<Partial
 }
 
 function nameServers(
-  { leader, pauses, reports }: Awaited<ReturnType<typeof readControllers>>,
+  { leader, isPaused, pauses, reports }: Awaited<ReturnType<typeof readControllers>>,
   servers: readonly ApiServerStatus[],
 ): ControllersStatus {
   return {
     leader: leader === undefined ? null : serverOf(leader, servers),
+    ...(isPaused && { isPaused }),
     ...(pauses.length > 0 && { pauses }),
     failures: reports.map((report) => ({ ...report, server: serverOf(report, servers) })),
   };

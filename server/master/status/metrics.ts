@@ -5,6 +5,8 @@ import type { MetricSample } from '../../../member/observer.ts';
 import { adminAccess } from '../state/admin-api.ts';
 import type { MasterMachine } from '../state/directory.ts';
 import { ROTATION, stepOf } from '../state/keys/rotation.ts';
+import { KMS_RECORDS, readRejectedKeys } from '../state/kms.ts';
+import { fetchRecords } from '../state/store.ts';
 import { STATUS_LIMITS } from './limits.ts';
 
 /** Returns a master's own samples for its member's /metrics. It needs no quorum, and omits what it cannot read. */
@@ -12,7 +14,7 @@ export async function collectMasterMetrics(
   kv: KvClient,
   { machine, apiUrl }: { readonly machine: MasterMachine; readonly apiUrl: string },
 ): Promise<readonly MetricSample[]> {
-  const [certificates, step, list, isReady] = await Promise.all([
+  const [certificates, step, list, isReady, rejected, outages] = await Promise.all([
     collectCertificates(machine).catch(() => []),
     ROTATION.read(kv, { serializable: true }).then(
       ({ value }) => stepOf(value),
@@ -20,6 +22,8 @@ export async function collectMasterMetrics(
     ),
     kv.memberList({ linearizable: false }).catch(() => undefined),
     probeOwnApiServer(machine, apiUrl).catch(() => false),
+    readRejectedKeys(kv).catch(() => undefined),
+    countOutages(kv).catch(() => undefined),
   ]);
   return [
     ...certificates,
@@ -30,6 +34,8 @@ export async function collectMasterMetrics(
       list?.members.filter(({ isLearner }) => isLearner).length,
     ),
     ...gauge('apiserver_ready', "Whether the master's API server is ready.", Number(isReady)),
+    ...gauge('kms_rejected_keys', 'Number of keys that the KMS plugin of some master rejects.', rejected?.length),
+    ...gauge('kms_unavailable_plugins', 'Number of unhealthy KMS plugins on all masters.', outages),
   ];
 }
 
@@ -45,6 +51,11 @@ async function collectCertificates({ pki, disk }: MasterMachine): Promise<readon
     samples.push(...gauge('certificate_expiry_timestamp_seconds', help, seconds, { file }));
   }
   return samples;
+}
+
+async function countOutages(kv: KvClient): Promise<number> {
+  const records = KMS_RECORDS.allIn(await fetchRecords(kv, [KMS_RECORDS], { serializable: true }));
+  return [...records.values()].flatMap(({ down }) => down).length;
 }
 
 async function probeOwnApiServer(machine: MasterMachine, apiUrl: string): Promise<boolean> {

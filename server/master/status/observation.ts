@@ -8,6 +8,7 @@ import type { ProofRecord } from '../backup/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
 import type { Step } from '../state/adoption.ts';
 import type { Health } from '../state/cluster.ts';
+import type { RejectedKey } from '../state/kms.ts';
 import type { ReleaseState } from '../state/settings/release.ts';
 
 /** The observed state of a cluster. With its problems, it is the JSON of `keelson status`. */
@@ -48,6 +49,8 @@ export interface Observation {
   readonly adoption?: Step['stage'] | undefined;
   /** The Kubernetes release of a cluster of masters. */
   readonly kubernetes?: ReleaseState;
+  /** The keys that the KMS plugin of some master rejects. Absent if there are none. */
+  readonly rejectedKeys?: readonly RejectedKey[];
   readonly settingsProblems?: readonly SettingsProblem[] | undefined;
   /** The stores of --etcd-servers-overrides. Absent if there are none. */
   readonly otherStores?: readonly OtherStoreStatus[];
@@ -169,6 +172,8 @@ export interface ApiServerStatus {
   readonly ready: boolean;
   readonly responds: boolean;
   readonly error?: string;
+  /** Set if the check of its KMS plugins fails. */
+  readonly kmsProblem?: string;
   /** Absent if they could not be checked. */
   readonly shortages?: readonly Shortage[];
 }
@@ -176,6 +181,8 @@ export interface ApiServerStatus {
 /** Servers are named by their master, or else by their address. */
 export interface ControllersStatus {
   readonly leader: string | null;
+  /** Whether they wait for `keelson controllers resume`. */
+  readonly isPaused?: boolean;
   /** The programs of Kubernetes that replace the leader's controllers. Absent if there are none. */
   readonly pauses?: readonly Pause[];
   readonly failures: readonly (Pick<ControllersReport, 'isFailing' | 'lastFailure' | 'skipped'> & {

@@ -4,9 +4,8 @@ import type { OperatorAction } from '../../../config/error-class.ts';
 export const PROBLEMS = {
   'member-down': {
     alert: 'EtcdMemberDown',
-    actions: ['start', 'remove'],
-    remedy:
-      'start it, read its log (a full disk, a wrong date), or open its client port; if it is gone for good and the others have a quorum, run keelson cluster remove',
+    actions: ['start'],
+    remedy: 'start it, read its log (a full disk, a wrong date), or open its client port',
   },
   'member-frozen': {
     alert: 'EtcdMemberDown',
@@ -17,7 +16,7 @@ export const PROBLEMS = {
     alert: 'EtcdNoLeader',
     actions: ['start', 'recover'],
     remedy:
-      'run keelson status on another machine, in case this one is cut off; then start and connect a majority of the members, unless the cluster has been restored or recovered elsewhere; if most masters are lost for good, run keelson cluster recover',
+      'this machine may be cut off, so on another one, run keelson status; then start and connect a majority of the members, unless the cluster has been restored or recovered elsewhere; if most masters are lost for good, stop this one and run keelson cluster recover',
   },
   'two-generations': {
     alert: 'KeelsonTwoGenerations',
@@ -38,8 +37,8 @@ export const PROBLEMS = {
   'slow-disk': { alert: 'EtcdSlowDisk', remedy: 'stop other users of the disk, or use a faster one' },
   learner: {
     alert: 'KeelsonLearnerLeft',
-    actions: ['start', 'remove'],
-    remedy: 'finish its join, or run keelson cluster remove',
+    actions: ['start'],
+    remedy: 'finish its join',
   },
   'no-space': {
     alert: 'KeelsonNoSpace',
@@ -85,7 +84,7 @@ export const PROBLEMS = {
   'memory-shortage': {
     alert: 'KeelsonShortage',
     remedy:
-      'run keelson top --sort memory and --sort stored, set a quota for the top consumer, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/load.md)',
+      'run keelson top --sort memory, run keelson top --sort stored, set a quota for the top consumer, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/load.md)',
   },
   'store-shortage': {
     alert: 'KeelsonShortage',
@@ -97,20 +96,40 @@ export const PROBLEMS = {
     remedy: "read the cause in the master's log, and check its memory",
   },
   'no-controllers': { alert: 'KeelsonNoControllers', remedy: 'get an API server ready, and read its log' },
+  'controllers-paused': {
+    alert: 'KeelsonControllersPaused',
+    actions: ['resume-controllers'],
+    remedy: "when you have acted on the restore's plan, run keelson controllers resume",
+  },
   'controllers-failing': { alert: 'KeelsonControllersFailing', remedy: 'read its log, and check its memory' },
   'skipped-object': { alert: 'KeelsonSkippedObjects', remedy: 'change or delete the object' },
   'no-route-to-pods': {
     alert: 'KeelsonNoRouteToPods',
     remedy: 'join that master as a node, or check its routes and firewalls (docs/operating/nodes.md)',
   },
+  'kms-unavailable': {
+    alert: 'KeelsonKmsUnavailable',
+    actions: ['repair-kms'],
+    remedy: 'the stored objects are intact: start the KMS plugin, and check its access to the KMS',
+  },
+  'kms-differs': {
+    alert: 'KeelsonKmsRejectsKey',
+    actions: ['repair-kms'],
+    remedy: 'the stored objects are intact: give the KMS plugin of every master access to the same keys',
+  },
+  'key-missing': {
+    alert: 'KeelsonKeyMissing',
+    remedy: 'put that key back into the KMS or the file of --encryption-provider-config',
+  },
   'unreadable-objects': {
     alert: 'ApiServerUnreadableObjects',
-    remedy: 'run keelson check-store, and repair or delete them',
+    remedy: 'run keelson check-store, which lists them with their causes and remedies',
   },
   certificate: {
     alert: 'KeelsonCertificateExpiring',
     actions: ['rotate-certificates', 'rotate-cas'],
-    remedy: 'run keelson certs rotate on that master; add --ca if keelson certs list shows that a CA expires',
+    remedy:
+      'on that master, run keelson certs rotate; then run keelson certs list, and if a CA expires, run keelson certs rotate --ca',
   },
   'ca-rotation': {
     alert: 'KeelsonRotationUnfinished',
@@ -139,4 +158,10 @@ export interface Remedy {
   readonly remedy: string;
   /** Those of its steps that are Keelson's procedures. A later one is for when the earlier do not help. */
   readonly actions?: readonly OperatorAction[] | undefined;
+}
+
+/** Returns a problem with the usual remedy of its kind, or with the given one. */
+export function problemOf(kind: ProblemKind, problem: string, given: Remedy | string = PROBLEMS[kind]): Problem {
+  const { remedy, actions }: Remedy = typeof given === 'string' ? { remedy: given } : given;
+  return { kind, problem, remedy, ...(actions && { actions }) };
 }
