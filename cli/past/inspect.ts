@@ -18,8 +18,6 @@ import {
 } from '../../apiserver/store-check/stored-resources.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
-import { readTransformers } from '../../config/apiserver/encryption-options.ts';
-import { storePrefix } from '../../config/apiserver/options.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import type { Flags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
@@ -28,6 +26,7 @@ import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { type CurrentValues, currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
+import { storedDataOf } from '../flags/stored-data.ts';
 import { columns } from '../run/columns.ts';
 import { findKind, splitName } from './names.ts';
 
@@ -57,8 +56,7 @@ export async function inspectSnapshot(
   const selection: Selection = {
     ...options,
     ...(words.length > 0 && splitName(words)),
-    prefix: storePrefix(flags.get('etcd-prefix')),
-    transformerOf: readTransformers(flags.get('encryption-provider-config')),
+    ...storedDataOf(flags),
   };
   const problems = new Map<string, number>();
   const report = (problem: string): void => void problems.set(problem, (problems.get(problem) ?? 0) + 1);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFile, readFile, rm, stat } from 'node:fs/promises';
+import { copyFile, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createInstallation } from '../kit/installation.ts';
@@ -10,6 +10,20 @@ import { ManualReader } from './manual-reader.ts';
 import { type Status, untilArchived, untilStatus } from './master-status.ts';
 import { Load } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
+
+/** Its provisioner would destroy it. */
+const RELEASED_VOLUME = {
+  ...{ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'released' } },
+  spec: {
+    ...{ accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, persistentVolumeReclaimPolicy: 'Delete' },
+    claimRef: { namespace: 'default', name: 'data', uid: 'gone' },
+    csi: { driver: 'disks.example.com', volumeHandle: 'a' },
+  },
+};
+const NO_ENCRYPTION = {
+  ...{ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' },
+  resources: [{ resources: ['secrets'], providers: [{ identity: {} }] }],
+};
 
 test('three masters are destroyed under load, and one command restores the control plane from S3', async (t) => {
   const installation = await createInstallation(4);
@@ -41,6 +55,8 @@ test('three masters are destroyed under load, and one command restores the contr
   await copyFile(join(first.dataDir, 'pki', 'ca.crt'), at('old-ca.crt'));
   await output(first.kubectl('create serviceaccount robot'));
   const token = (await output(first.kubectl('create token robot'))).trim();
+  await writeFile(at('volume.json'), JSON.stringify(RELEASED_VOLUME));
+  await output(first.kubectl(`create -f ${at('volume.json')}`));
   const load = new Load(outside, old);
   await load.startWith(first);
 
@@ -59,9 +75,16 @@ test('three masters are destroyed under load, and one command restores the contr
   await load.stop();
   for (const { dataDir } of old) await rm(dataDir, { recursive: true });
 
+  // A point that was rejected must not start in place of the next one.
+  await writeFile(at('plain.json'), JSON.stringify(NO_ENCRYPTION));
+  const flags = `--backup-url s3://backups/prod --backup-key-file backup.key --encryption-provider-config ${at('plain.json')}`;
+  assert.match(await reader.type(blank, `! keelson server --restore ${earlier} ${flags}`), /^Restored revision/m);
+
   await reader.configure(blank, { init: true });
   const steps = { on: blank };
   const restored = await reader.follow('reference/without-setup.md#Restore the archive', steps);
+  assert.match(restored, /PersistentVolume released \(its claim.*Controllers: +paused/s);
+  assert.match(await output(blank.kubectl('get pv released')), /Retain/);
   assert.equal((await stat(join(blank.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
   const stored = new Set((await output(blank.kubectl('get configmaps -o name'))).split('\n'));
   const lost = load.acknowledged().filter((name) => !stored.has(`configmap/${name}`));

@@ -33,6 +33,8 @@ const WHILE_RUNNING: Rows = {
   'certs revoke': ['--user=nobody --unlisted'],
   'cluster remove': ['absent', /absent/],
   'token delete': ['absent', /token/],
+  'check-store': ['', /reads all of them/],
+  'secrets give-up': ['', /nothing to give up/],
   'secrets rotate': ['', /encrypt/],
   upgrade: ['--to=1.37 --dry-run'],
   fork: ['../home/saved.db --save=../home/fork'],

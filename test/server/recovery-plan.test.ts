@@ -7,11 +7,19 @@ import fc from 'fast-check';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { StoreError } from '../../base/store-error.ts';
+import { memoryOfMember, startEmbeddedMember } from '../../embed/member.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { createMemoryNetwork } from '../../io/memory/network.ts';
 import { nodeHost } from '../../server/host/node.ts';
 import { nextRotationStep } from '../../server/master/recovery/catch-up.ts';
+import { commitPlan } from '../../server/master/recovery/commit.ts';
+import { findConsequences } from '../../server/master/recovery/consequences.ts';
 import { summarizePlan } from '../../server/master/recovery/describe.ts';
 import { combine, type Evidence, type KeyFiles } from '../../server/master/recovery/evidence.ts';
+import { CONTROLLERS_PAUSE } from '../../server/master/recovery/pause.ts';
 import { planGeneration, type Source } from '../../server/master/recovery/plan.ts';
+import { readRecords, viewOf } from '../../server/master/recovery/point.ts';
 import { findSettingsFault, planForArchive } from '../../server/master/recovery/prepare.ts';
 import { firstRevision } from '../../server/master/recovery/revision.ts';
 import { type FindFault, findMissingStores } from '../../server/master/recovery/settings.ts';
@@ -34,7 +42,8 @@ import { RECORDS } from '../../server/master/state/records.ts';
 import { sealRecord } from '../../server/master/state/settings/record.ts';
 import { addKey } from '../../server/master/state/settings/secret-keys.ts';
 import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/state/settings/values.ts';
-import type { Records } from '../../server/master/state/store.ts';
+import { commit, fetchRecords, put, type Records } from '../../server/master/state/store.ts';
+import { createLogger } from '../../server/process/log.ts';
 import { archiveOn } from '../backup/kit.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
@@ -314,4 +323,40 @@ test('keys are ahead of a store exactly if they come later in the succession', (
     for (const [own, keys] of SUCCESSION.entries())
       assert.equal(areAheadOf(records, keys), own > stored, `${own} and ${stored}`);
   }
+});
+
+test('no generation begins with an unprotected volume, after a crash at any write or on a full store', async (t) => {
+  const place = { name: 'm1', dataDir: '/m1', clientUrl: 'http://127.0.0.1:0', memory: memoryOfMember() };
+  const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, {});
+  const member = await startEmbeddedMember(place, ['m1'], { network: createMemoryNetwork(), logger, io: {} });
+  t.after(() => member.close());
+  await member.ready;
+  const key = '/registry/persistentvolumes/a';
+  const spec = { persistentVolumeReclaimPolicy: 'Delete', claimRef: { namespace: 'a', name: 'a', uid: 'gone' } };
+  const release = () => commit(member.kv, [put(key, JSON.stringify({ metadata: { name: 'a' }, spec }))]);
+  const begin = async (failing = 0, code: StoreError['code'] = 'STOPPED'): Promise<boolean> => {
+    const store = await viewOf(member.kv);
+    const records = await readRecords(store.under);
+    const plan = { ...(await planOf({}, records, {})), point: { ...store, records } };
+    const forecast = await findConsequences(plan, { host: nodeHost, store, originOf: () => undefined });
+    let count = 0;
+    const txn: KvClient['txn'] = (...call) =>
+      ++count === failing ? Promise.reject(new StoreError(code, 'injected')) : member.kv.txn(...call);
+    const kv = { txn, deleteRange: member.kv.deleteRange.bind(member.kv) } as KvClient;
+    return commitPlan({ kv, raiseRevision: async () => undefined }, { ...plan, forecast });
+  };
+  const observe = async () => {
+    const records = await fetchRecords(member.kv, [{ key }, CONTROLLERS_PAUSE]);
+    return { isKept: Buffer.from(records.get(key)?.value ?? []).includes('Retain'), isPaused: records.size > 1 };
+  };
+  for (const failing of [1, 2, 3]) {
+    const revision = await release();
+    await assert.rejects(begin(failing), /injected/);
+    assert.equal((await viewOf(member.kv)).revision, revision, 'the next plan has the same point');
+    assert.ok(await begin());
+    assert.deepEqual(await observe(), { isKept: true, isPaused: false });
+  }
+  await release();
+  assert.ok(await begin(2, 'NO_SPACE'));
+  assert.deepEqual(await observe(), { isKept: false, isPaused: true });
 });

@@ -20,7 +20,7 @@ const EFFECTS = {
   'volume-kept': {
     topic: 'volumes',
     text: 'get the policy Retain, so that their disks are not destroyed',
-    advice: `Bind those that you need to a claim again. The label ${KEPT_LABEL} has the former policy`,
+    advice: 'To reuse or discard one, see docs/reference/recovery-plan.md#kept-volumes',
   },
   'volume-at-risk': {
     topic: 'volumes',
@@ -35,7 +35,7 @@ const EFFECTS = {
   'volume-forgotten': {
     topic: 'volumes',
     text: 'are forgotten, while their disks remain',
-    advice: 'Create each volume and its claim again, or delete the disk at its provider',
+    advice: 'Bring them back before their claims get new ones (docs/reference/recovery-plan.md#forgotten-objects)',
   },
   'volume-changed': {
     topic: 'volumes',

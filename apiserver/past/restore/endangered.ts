@@ -14,9 +14,13 @@ type Volume = Known<PersistentVolume>;
 
 /**
  * Returns those of some volumes that controllers reclaim if they start on the model. It follows each claim up to its
- * owners, and so reads little of a large cluster. Errors: those of the model.
+ * owners, and so reads little of a large cluster. Errors: those of the model and of `checkTime`.
  */
-export async function findDoomed(model: Model, volumes: readonly Volume[]): Promise<readonly Volume[]> {
+export async function findDoomed(
+  model: Model,
+  volumes: readonly Volume[],
+  { checkTime }: { checkTime(): void },
+): Promise<readonly Volume[]> {
   const holders = new Set<Known>();
   for (const { object } of volumes) {
     const { namespace = '', name } = object.spec.claimRef ?? {};
@@ -27,7 +31,10 @@ export async function findDoomed(model: Model, volumes: readonly Volume[]): Prom
   const sets = holders.size === 0 ? [] : (await model.all<StatefulSet>('StatefulSet', '')).filter(deletesClaims);
   for (const set of sets) holders.add(set);
   for (const holder of holders) {
-    for (const { target } of await afterWrite(model, holder, holder.object)) model.gone.add(target);
+    checkTime();
+    // The rule of a Pod would repeat that of its owner for each replica.
+    const removals = isKind(holder, 'Pod') ? [] : await afterWrite(model, holder, holder.object);
+    for (const { target } of removals) model.gone.add(target);
     if (await endsByItself(model, holder)) model.gone.add(holder);
     for (const reference of ownersOf(holder.object)) {
       const owner = await model.find(reference, holder.namespace);

@@ -80,7 +80,7 @@ class Forecaster {
     const all = (definition ? await model.list(definition, '') : []) as readonly Known<PersistentVolume>[];
     const volumes = all.filter((volume) => isReadable(volume) && isReclaimed(volume.object));
     const isPredicted = await this.#attempt('the deletions of claims', PAST_LIMITS.pointMs, async () => {
-      for (const { name, object } of await findDoomed(model, volumes)) {
+      for (const { name, object } of await findDoomed(model, volumes, { checkTime: () => this.#remainingMs() })) {
         const { namespace, name: claim } = object.spec.claimRef ?? {};
         this.#reasons.set(name, `its claim ${namespace}/${claim} is gone or will be deleted`);
       }

@@ -11,7 +11,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { KeyValue } from '../../../proto/gen/etcd.ts';
 import type { Host } from '../../host/host.ts';
 import { using, withTimeout } from '../../host/wait.ts';
-import { transformersOf } from '../settings/stored-secrets.ts';
+import { kmsOn, transformersOf } from '../settings/stored-secrets.ts';
 import type { History } from './evidence.ts';
 import { droppedObjects, type GenerationPlan, lostHistories, storePrefixOf } from './plan.ts';
 import { readerOf, type StoreView } from './point.ts';
@@ -36,8 +36,9 @@ export async function findConsequences(plan: GenerationPlan, sources: Sources): 
   }
   try {
     const histories = laterHistories(plan).map((history) => readerFor(history, plan.point.revision, sources));
+    const transformerOf = transformersOf(plan.settings, kmsOn(host));
     return await forecastRestore(
-      { prefix: storePrefixOf(plan.settings), transformerOf: transformersOf(plan.settings), read, clock: host.clock },
+      { prefix: storePrefixOf(plan.settings), transformerOf, read, clock: host.clock },
       { histories, gap: findGap(plan), dropped: droppedObjects(plan) },
     );
   } catch (error) {
@@ -57,9 +58,11 @@ function laterHistories(plan: GenerationPlan): readonly History[] {
   return [...lost.filter(isUnarchived).slice(0, 1), ...timelines];
 }
 
-function findGap({ evidence }: GenerationPlan): string | undefined {
+function findGap({ evidence, source, point }: GenerationPlan): string | undefined {
   const { histories, unchecked, unknown, lacksKey } = evidence;
-  if (histories.length > 0 && unchecked.length + unknown.length === 0 && !lacksKey) return undefined;
+  // An archive that ends before a snapshot says nothing about the time after it.
+  const isCovered = histories.some(({ head }) => source.kind !== 'restore' || head.revision >= point.revision);
+  if (isCovered && unchecked.length + unknown.length === 0 && !lacksKey) return undefined;
   return 'the newest state is not available. Check for volumes and nodes that were added or removed after the point, and for access that was revoked';
 }
 
