@@ -32,6 +32,7 @@ import {
 } from '../state/revocations.ts';
 import { readIntactCopy } from '../state/settings/copy.ts';
 import { onStore } from '../state/store-client.ts';
+import { awaitArchived } from './archived.ts';
 import { readCertificateFile } from './certificate-file.ts';
 import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
 import { recordCertificates } from './records.ts';
@@ -89,7 +90,7 @@ export async function revoke(machine: MasterMachine, target: Target, say: (line:
       ? { until: new Date(target.untilMs).toISOString() }
       : { serial: certificates[0]?.serial ?? '' }),
   };
-  await runAudited(machine, { verb: 'post', path: 'certificates/revoke', details }, () =>
+  const revision = await runAudited(machine, { verb: 'post', path: 'certificates/revoke', details }, () =>
     withRolloutIo(machine, { what: WHAT, say }, async (io) => {
       await assertMastersKeepAccess(io, revocations);
       await recordCertificates(
@@ -106,9 +107,8 @@ export async function revoke(machine: MasterMachine, target: Target, say: (line:
   await withRolloutIo(machine, { what: UNCONFIRMED, say: () => undefined, timeoutMs: LIMITS.confirmMs }, untilEnforced);
   say('All masters enforce this.');
   if (readIntactCopy(machine)?.settings?.values['backup-url'] === undefined) return;
-  // In an incident, the next step may be to stop the masters and restore an earlier time.
-  say(`waiting ${LIMITS.archiveMs / 1000} s, in which the masters upload this to the archive`);
-  await sleep(clock, LIMITS.archiveMs);
+  say(`checking the archive for ${LIMITS.archiveMs / 1000} s`);
+  say(await awaitArchived(machine, revision));
 }
 
 /** Returns a warning for each user who is revoked until a time, but has newer certificates. */
@@ -175,7 +175,7 @@ async function assertMastersKeepAccess({ kv, clock }: RolloutIo, revocations: re
     );
 }
 
-async function addRevocations(io: RolloutIo, added: readonly Revocation[]): Promise<void> {
+async function addRevocations(io: RolloutIo, added: readonly Revocation[]): Promise<number> {
   const { kv, clock } = io;
   const revision = await pollUntil(clock, { timeoutMs: MASTER_LIMITS.reachMs, pauseMs: 0 }, async () => {
     const state = await checkRollout(io, 'revocation');
@@ -186,6 +186,7 @@ async function addRevocations(io: RolloutIo, added: readonly Revocation[]): Prom
     return storeTarget(kv, state, { kind: 'revocation', writes: [REVOCATIONS.put(revocations)] });
   });
   if (revision === undefined) throw createFailure('other commands keep changing the revocations. Nothing was revoked');
+  return revision;
 }
 
 async function untilEnforced(io: RolloutIo): Promise<void> {

@@ -18,6 +18,8 @@ export const REVOCATION_LIMITS = {
   confirmMs: 10_000,
   /** How long it then waits for a working backup to upload the masters' files. */
   archiveMs: ARCHIVER_LIMITS.filesMs + 2_000,
+  /** How long a master may take to report the state of that backup. */
+  metricsMs: 2_000,
   /** How long `keelson kubeconfig` tries to record its certificate. */
   recordMs: 3_000,
 } as const;
