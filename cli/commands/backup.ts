@@ -9,7 +9,7 @@ import {
   BACKUP_VERIFY_FLAGS,
 } from '../../config/backup-flags.ts';
 import type { CommandName } from '../../config/command-names.ts';
-import type { Given } from '../../config/flag.ts';
+import { type Given, givenOf } from '../../config/flag.ts';
 import type { Table } from '../../config/setting.ts';
 import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { EXIT } from '../../config/usage-error.ts';
@@ -82,6 +82,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Follows the state hashes, and gives each history its own timeline. The one that was written last stays in place with the common past. No restorable point is lost, and the command can be repeated after an interruption. It rejects a timeline to which a cluster is seen to write.',
     examples: ['repair --backup-url s3://backups/prod --backup-key-file backup.key --dry-run'],
     flags: BACKUP_REPAIR_FLAGS,
+    takesMaster: true,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_REPAIR_FLAGS, given);
       const scope = { timeline: flags.get('timeline'), isDryRun: flags.get('dry-run') };
@@ -95,6 +96,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Deletes the log before the retained period and thins out the older bases. It never deletes an object that a retained point needs, and may run while the cluster writes.',
     examples: ['prune --backup-url s3://backups/prod --keep-all 3d --dry-run'],
     flags: BACKUP_PRUNE_FLAGS,
+    takesMaster: true,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_PRUNE_FLAGS, given);
       const retention = (await options()).retentionOf(flags);
@@ -163,10 +165,12 @@ function commandOf(
   command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);
   return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
     const settings = takesMaster
-      ? (await import('../flags/drill-options.ts')).findArchive(given)
+      ? (await import('../flags/drill-options.ts')).findArchive(givenOf(DRILL_FLAGS, given))
       : (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
     const { withArchive } = await import('../../server/archive/open.ts');
-    const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, given));
+    const { data, lines, isFailure } = await withArchive(settings, (archive) =>
+      run(archive, takesMaster ? givenOf(flags, given) : given),
+    );
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
     if (isFailure === true) exit(EXIT.failure);
   });
