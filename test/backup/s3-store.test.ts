@@ -73,18 +73,23 @@ test('S3 retries temporary failures, and reports others without their message', 
   await assert.rejects(store.put('a', []), /\/b\/a: S3 responded with 403 SignatureDoesNotMatch$/);
 });
 
-test('S3 works without conditional writes where they are not implemented', async (t) => {
-  const conditions: unknown[] = [];
-  const { store } = await scripted(t, [
-    failure(501, 'NotImplemented'),
-    (response, { headers }) => {
-      conditions.push(headers['if-none-match']);
-      response.end();
-    },
-  ]);
-  await store.put('a', []);
-  assert.deepEqual(conditions, [undefined]);
-});
+for (const [status, code] of [
+  [501, 'NotImplemented'],
+  [400, 'NotImplemented'],
+  [400, 'InvalidArgument'],
+  [400, 'UnsupportedHeader'],
+  [400, ''],
+] as const)
+  test(`S3 gives up conditional writes after ${status} ${code}, but only if that helps`, async (t) => {
+    const rejection = failure(status, code);
+    const { store, seen } = await scripted(t, [rejection, rejection, rejection, ok, ok]);
+    await assert.rejects(store.put('a', []), { status });
+    for (const name of ['a', 'b']) await store.put(name, []);
+    assert.deepEqual(
+      seen.map(({ request }) => 'if-none-match' in request.headers),
+      [true, false, true, false, false],
+    );
+  });
 
 test('S3 resumes an interrupted download', async (t) => {
   const { store } = await scripted(t, [
