@@ -34,6 +34,8 @@ export interface DrillOptions extends OutsideKnowledge {
   readonly directory: string;
   /** The command line of the master that would be restored. */
   readonly master?: Settings;
+  /** Set if nobody reads the plan, so that its consequences need no forecast. */
+  readonly skipsForecast?: boolean;
   readonly onProgress?: OnProgress | undefined;
 }
 
@@ -51,6 +53,8 @@ export interface Drill {
   readonly plan?: PlanSummary | undefined;
   /** Why the restored cluster would not work. The texts name keys of the store, and never quote a value. */
   readonly problems: readonly string[];
+  /** Those of the problems that only an unavailable KMS causes. */
+  readonly outages?: readonly string[];
   /** What does not prevent a restore, but should be known. */
   readonly warnings: readonly string[];
   readonly tookMs: number;
@@ -98,7 +102,10 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
       const evidence = evidenceIn(await readRecords(values.under));
       const { revision } = restored.point;
       const planner = { host: nodeHost, archive, timeline, files, scratch: options.directory, given: options.master };
-      const start = await tryStart({ ...values, revision, storeRevision: revision }, planner);
+      const start = await tryStart(
+        { ...values, revision, storeRevision: revision },
+        { ...planner, skipsForecast: options.skipsForecast === true },
+      );
       const read = await readObjects(values, { ...options, files, planned: start?.plan.settings });
       return { restored, evidence, keys: values.keys, read, start };
     };
@@ -127,6 +134,7 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
       ...(start?.obstacle === undefined ? [] : [`a master would not start: ${start.obstacle}`]),
       ...read.problems,
     ],
+    outages: read.outages,
     warnings: [...warnings, ...read.warnings],
     tookMs: Math.round(performance.now() - startMs),
   };

@@ -1,4 +1,5 @@
 import { ArchiveError } from '../../../backup/archive-error.ts';
+import { createFailure } from '../../../config/usage-error.ts';
 import type { Drill } from '../../archive/drill.ts';
 import { PROOF_LIMITS } from './limits.ts';
 import type { Verdict } from './records.ts';
@@ -9,7 +10,7 @@ export interface Goal {
   readonly revision: number;
 }
 
-export type DrillResult = Pick<Drill, 'point' | 'objects' | 'problems'>;
+export type DrillResult = Pick<Drill, 'point' | 'objects' | 'problems' | 'outages'>;
 
 /** Returns the verdict of a drill. Errors: those of the drill that say nothing about the archive's contents. */
 export async function evaluateDrill(drill: Promise<DrillResult>, goal: Goal): Promise<Verdict> {
@@ -19,9 +20,11 @@ export async function evaluateDrill(drill: Promise<DrillResult>, goal: Goal): Pr
     isDamage,
   });
   try {
-    const { point, objects, problems } = await drill;
+    const { point, objects, problems, outages = [] } = await drill;
     if (point.revision < goal.revision)
       return fail(`the archive ends at revision ${point.revision}, although ${goal.revision} was uploaded`);
+    // An outage of the KMS says nothing about the archive.
+    if (outages.length > 0 && outages.length === problems.length) throw createFailure(outages.join('; '));
     if (problems.length > 0) return fail(problems.join('; '), { isDamage: false });
     return { ok: true, revision: point.revision, objects };
   } catch (error) {
