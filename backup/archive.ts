@@ -130,6 +130,17 @@ export class Archive {
     return Promise.all(sorted.map((number) => this.#recorded(number, { isNewest: number === sorted.at(-1) })));
   }
 
+  /** Returns the id in a timeline's record: undefined if that is missing, and '' if it is unreadable. */
+  recordedId(number: number): Promise<string | undefined> {
+    return this.#readTimeline(timelineName(number), NO_OWNER).then(
+      ({ id }) => id,
+      (error: unknown) => {
+        if (!isUnreadable(error)) throw error;
+        return error.code === 'MISSING' ? undefined : '';
+      },
+    );
+  }
+
   /**
    * Tries to create a timeline, and returns the one that has the number afterwards, which may be a rival's. The record
    * is written twice, and only a store that ignores conditional writes keeps the second.

@@ -17,16 +17,26 @@ export const ARCHIVER_LIMITS = {
   leastLogBytes: 64 * MIB,
   /** The size that each segment adds to that log besides its content, because a restore pays for every request. */
   requestBytes: 32 * 1024,
-  /** An idle leader writes an empty segment this often, to record that nothing changed. */
+  /** A smaller base is also due when its chain is this long and this old, so that an audit lists only one page. */
+  quietSegments: 950,
+  quietMs: 3_600_000,
+  /** An idle leader writes a segment this often, with the renewals since the last, or to record that nothing changed. */
   heartbeatMs: 60_000,
   /** How often the leader checks that the objects of the current chain exist, and how much of it is read each time. */
   auditMs: 60_000,
   scrubObjects: 256,
   scrubBytes: 32 * MIB,
+  /** Of those objects, the segments that have been read before. */
+  scrubAgain: 8,
+  /** One audit in so many lists all timelines in any case, and one in so many the logs of earlier timelines. */
+  auditsPerListing: 60,
+  auditsPerRival: 10,
   /** How often the leader applies the retention, at most. Its clock must have been steady for as long. */
   pruneMs: 3_600_000,
   /** How often a follower checks the archive. It uploads entries itself that the leader has left for this long. */
   followerMs: 10_000,
+  /** How long it waits for the leader to name its last upload, before it lists the archive instead. */
+  askMs: 1000,
   /** How often the leader looks for changed certificates and keys. */
   filesMs: 5000,
   /** The pause after a failed request, and after a failed base. */

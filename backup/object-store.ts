@@ -24,3 +24,11 @@ export interface ObjectStore {
   /** Fails the requests in progress and all later ones. */
   close(): void;
 }
+
+/** The kinds of requests, as S3 prices them. */
+export const REQUEST_KINDS = ['put', 'list', 'get', 'delete'] as const;
+
+export type RequestCounts = Record<(typeof REQUEST_KINDS)[number], number>;
+
+/** Returns new counters. */
+export const noRequests = (): RequestCounts => ({ put: 0, list: 0, get: 0, delete: 0 });

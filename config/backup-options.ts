@@ -5,7 +5,8 @@ import { type ArchiveKey, parseKeyFile } from '../backup/format/keys.ts';
 import type { Retention } from '../backup/prune.ts';
 import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
 import { readBytes } from './files.ts';
-import type { ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './table/backup.ts';
+import type { Settings } from './settings.ts';
+import type { ARCHIVE_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
 import type { Flags } from './values.ts';
 
@@ -24,6 +25,8 @@ export interface ArchiveSettings {
   readonly keys: readonly ArchiveKey[];
   /** Archived along with the store if there are keys. */
   readonly certificates?: CertDirectory;
+  /** The --etcd-prefix of a master that writes the archive. */
+  readonly storePrefix?: string;
   /** If set, the leader prunes the archive. */
   readonly retention?: Retention | undefined;
 }
@@ -44,11 +47,9 @@ export function archiveSettings(
 }
 
 /** Reads the settings of the archive that a member writes. Returns undefined without them. Errors: UsageError. */
-export function backupSettings(
-  settings: Flags<typeof ARCHIVE_SETTINGS & typeof RETENTION_SETTINGS>,
-  environment: Environment,
-): ArchiveSettings | undefined {
-  const archive = archiveSettings(settings, environment);
+export function backupSettings(settings: Settings, environment: Environment): ArchiveSettings | undefined {
+  const named = archiveSettings(settings, environment);
+  const archive = named && settings.mode === 'master' ? { ...named, storePrefix: settings.get('etcd-prefix') } : named;
   const allMs = settings.get('backup-keep-all');
   const thinning = (['backup-keep-daily', 'backup-keep-monthly'] as const).find((name) => settings.has(name));
   if (allMs === undefined && thinning !== undefined)

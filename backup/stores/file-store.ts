@@ -9,7 +9,7 @@ import { errnoOf } from '../../io/node/disk-error.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { TIMELINES } from '../format/names.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
-import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
+import { noRequests, type ObjectStore, type Pieces, type RequestCounts, type StoredObject } from '../object-store.ts';
 
 /** The folder of unfinished uploads. Those that a crash left are removed after this long without a write. */
 const PARTIAL = '.partial';
@@ -19,17 +19,20 @@ const PARTIAL_MS = 3_600_000;
 export class FileStore implements ObjectStore {
   readonly #root: string;
   readonly #receipt: string | undefined;
+  readonly #requests: RequestCounts;
   #isClosed = false;
   #isSwept = false;
   #wasUsed = false;
 
   /** The local file `receipt` remembers that `root` held an archive. An empty mount point is then rejected. */
-  constructor(root: string, receipt?: string) {
+  constructor(root: string, receipt?: string, requests = noRequests()) {
+    this.#requests = requests;
     this.#root = root;
     this.#receipt = receipt;
   }
 
   put(name: string, content: Pieces): Promise<void> {
+    this.#requests.put++;
     return this.#attempt(async () => {
       const path = join(this.#root, name);
       const partial = join(this.#root, PARTIAL, randomUUID());
@@ -50,14 +53,21 @@ export class FileStore implements ObjectStore {
   }
 
   async *get(name: string): AsyncGenerator<Uint8Array, void> {
+    this.#requests.get++;
     try {
       yield* createReadStream(join(this.#root, name), { highWaterMark: ARCHIVE_LIMITS.batchBytes });
     } catch (error) {
-      throw errnoOf(error) === 'ENOENT' ? new ArchiveError('MISSING', `${name} is missing`) : unavailable(error);
+      if (errnoOf(error) !== 'ENOENT') throw unavailable(error);
+      // An empty mount point does not prove that the object is absent.
+      const isEmpty = (await readdir(this.#root).catch(() => [])).length === 0;
+      throw isEmpty
+        ? new ArchiveError('UNAVAILABLE', `${this.#root} is empty, or not mounted`)
+        : new ArchiveError('MISSING', `${name} is missing`);
     }
   }
 
   list(prefix: string, after = '', limit = Number.POSITIVE_INFINITY): Promise<readonly StoredObject[]> {
+    this.#requests.list++;
     const found: StoredObject[] = [];
     const visit = async (folder: string): Promise<void> => {
       const entries = (await readdir(join(this.#root, folder), { withFileTypes: true }).catch(ifAbsent)) ?? [];
@@ -77,6 +87,7 @@ export class FileStore implements ObjectStore {
   }
 
   remove(name: string): Promise<void> {
+    this.#requests.delete++;
     return this.#attempt(async () => {
       const path = join(this.#root, name);
       await rm(path, { force: true });

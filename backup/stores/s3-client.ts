@@ -9,6 +9,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import { readBody } from '../../net/http-response.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
+import type { RequestCounts } from '../object-store.ts';
 import { type Attempt, runAttempts } from './s3-attempts.ts';
 import { S3CredentialSource } from './s3-credentials.ts';
 import { S3Error } from './s3-error.ts';
@@ -40,8 +41,11 @@ export interface S3Options {
   readonly random: Random;
   /** The attempts per request once the server has responded to any. */
   readonly attempts?: number | undefined;
+  /** Counts each attempt, page and part. */
+  readonly requests?: RequestCounts;
 }
 
+const KIND_OF = { GET: 'get', PUT: 'put', POST: 'put', DELETE: 'delete' } as const;
 const EXPIRED_CODES = ['ExpiredToken', 'InvalidToken', 'TokenRefreshRequired', 'InvalidAccessKeyId'];
 
 /**
@@ -135,6 +139,7 @@ export class S3Client {
       datetime: new Date(this.#io.clock.wallMs()).toISOString().replaceAll(/[:-]|\.\d{3}/g, ''),
     }).sign();
     const sent = { method, url: new URL(url), headers: Object.fromEntries(signed.headers), body };
+    if (this.#io.requests !== undefined) this.#io.requests[key === '' ? 'list' : KIND_OF[method]]++;
     const response = await this.#transport.send(sent, attempt);
     this.#attempts = this.#io.attempts ?? S3_LIMITS.attempts;
     const status = response.statusCode ?? 0;

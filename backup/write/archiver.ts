@@ -2,7 +2,8 @@ import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
-import type { Archive, TimelineWriter } from '../archive.ts';
+import type { EntryWrites } from '../../storage/machine/machine.ts';
+import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { steadyTime } from '../clock.ts';
 import type { Files } from '../files.ts';
@@ -10,6 +11,7 @@ import { baseName, segmentName } from '../format/names.ts';
 import { encodeRecord, type Mark, markOf } from '../format/records.ts';
 import { ARCHIVER_LIMITS, type ArchiverLimits, CLOCK_LIMITS } from '../limits.ts';
 import type { Retention } from '../prune.ts';
+import { Backlog } from './backlog.ts';
 import { BaseRequests, type Outcome, type TakenBase } from './base-requests.ts';
 import { Job } from './job.ts';
 import { Keeper } from './keeper.ts';
@@ -32,6 +34,8 @@ export interface ArchiverOptions {
   readonly writer?: (() => TimelineWriter | undefined) | undefined;
   /** Reports whether uploads must wait, because the member is a copy that may not equal its source. */
   readonly isPaused?: () => boolean;
+  /** Sees every entry, and selects those that may wait for the next heartbeat. All others are urgent. */
+  readonly renewals?: { mayWait(writes: EntryWrites): boolean };
   /** If set, the leader prunes the archive. */
   readonly retention?: Retention | undefined;
   readonly limits?: Partial<ArchiverLimits>;
@@ -55,6 +59,7 @@ export class Archiver {
   readonly #limits: ArchiverLimits;
   readonly #isPaused: () => boolean;
   readonly #tail: Tail;
+  readonly #backlog: Backlog;
   readonly #locator: Locator;
   readonly #keeper: Keeper;
   readonly #witness: Witness;
@@ -67,6 +72,7 @@ export class Archiver {
   /** The term in which this member located `position` as the leader; 0 if it must do so again. */
   #term = 0;
   #segmentAtMs = Number.NEGATIVE_INFINITY;
+  #lastUpload = '';
   #followAtMs = 0;
   /** The wall clock less the monotonic one, at the last tick. */
   #clockOffsetMs: number;
@@ -77,7 +83,7 @@ export class Archiver {
 
   constructor(
     member: Member,
-    { archive, logger, files, cluster, writer, isPaused, retention, limits }: ArchiverOptions,
+    { archive, logger, files, cluster, writer, isPaused, renewals, retention, limits }: ArchiverOptions,
   ) {
     const { clock } = member.io;
     this.#member = member;
@@ -87,8 +93,9 @@ export class Archiver {
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
     this.#isPaused = isPaused ?? (() => false);
     this.#tail = new Tail(this.#mark(0), this.#limits);
+    this.#backlog = new Backlog(this.#limits);
     this.#witness = new Witness(member, this.#limits);
-    const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
+    const waiting = { limits: this.#limits, signal: this.#closing.signal };
     this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, writer, logger, ...waiting });
     const createJob = (name: string, pauseMs: number, retryMs: number): Job =>
       new Job(name, {
@@ -110,8 +117,13 @@ export class Archiver {
     this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
     this.#behindSinceMs = clock.nowMs();
     member.replica.follow({
-      applied: (entry) =>
-        this.#tail.append(entry, member.machine.lastWrites(), this.#mark(this.#tail.last.timeMs), clock.nowMs()),
+      applied: (entry) => {
+        const writes = member.machine.lastWrites();
+        const nowMs = clock.nowMs();
+        this.#tail.append(entry, writes, this.#mark(this.#tail.last.timeMs), nowMs);
+        if (renewals?.mayWait(writes) !== true) this.#backlog.add(entry.index, nowMs);
+      },
+      lastUpload: () => (this.#term > 0 && this.#position?.isWhole === true && !this.#isBroken ? this.#lastUpload : ''),
       replaced: () => this.#tail.reset(this.#mark(this.#tail.last.timeMs)),
     });
     this.#running = this.#run();
@@ -121,6 +133,11 @@ export class Archiver {
   get failure(): string | undefined {
     const failed = this.#allJobs.find(({ error }) => error !== undefined);
     return failed && messageOf(failed.error);
+  }
+
+  /** The cluster's timeline, unless this member cannot use it or has not found it. */
+  get workingTimeline(): Timeline | undefined {
+    return this.#jobs.log.error === undefined ? this.#position?.timeline : undefined;
   }
 
   /** Uploads a base with every write so far. Only the leader can. Errors: ArchiveError, StoreError. */
@@ -195,6 +212,7 @@ export class Archiver {
         await this.#jobs.log.run(() => (member.isLeader ? this.#lead() : this.#follow()));
         if (this.#jobs.log.error !== undefined) this.#requests.reject(this.#jobs.log.error);
         this.#tail.release(this.#position?.index ?? 0);
+        this.#backlog.release(this.#position?.index ?? 0);
         this.#measure();
       } else this.#requests.reject(notLeader());
       await sleep(this.#clock, this.#limits.tickMs, signal);
@@ -241,7 +259,8 @@ export class Archiver {
     if (this.#jobs.base.isReady && (hasGap || this.#needsBase(position))) await this.#startBase(position);
     const idleMs = this.#clock.nowMs() - this.#segmentAtMs;
     const isFull = (): boolean => this.#tail.sizeBytes > segmentBytes;
-    if (this.#canExtend(position) && (idleMs >= segmentMs || isFull())) {
+    const pauseMs = this.#hasUrgent(position) ? segmentMs : heartbeatMs;
+    if (this.#canExtend(position) && (idleMs >= pauseMs || isFull())) {
       do await this.#uploadSegment(position);
       while (this.#canExtend(position) && isFull() && this.#member.isLeader && this.#member.isServing);
     } else if (idleMs >= heartbeatMs && position.index === this.#tail.last.index) {
@@ -260,17 +279,26 @@ export class Archiver {
     this.#requests.flaw = undefined;
     this.#requests.reject(notLeader());
     const { followerMs } = this.#limits;
-    const isCurrent = this.#position?.isWhole === true && this.#position.index >= this.#tail.last.index;
+    const known = this.#position;
+    const isCurrent = known?.isWhole === true && known.index >= this.#tail.start.index && !this.#hasUrgent(known);
     const isDue = this.#witness.needsLook() || (!isCurrent && this.#clock.nowMs() >= this.#followAtMs);
     if (this.#jobs.log.error === undefined && !isDue) return;
     this.#followAtMs = this.#clock.nowMs() + followerMs;
+    const upload = known && (await this.#locator.followLeader(known));
+    if (known !== undefined && upload === 'found' && !this.#isLeft(known)) return this.#witness.observe(known);
     const position = await this.#locator.asFollower();
     this.#position = position;
-    this.#witness.observe(position);
-    if (position === undefined) return;
-    // The leader may be unable to reach the archive, or there may be no leader for lack of a quorum.
-    const isLeft = (): boolean => this.#ageMs(position.index + 1) >= followerMs;
-    while (this.#canExtend(position) && isLeft() && this.#member.isServing) await this.#uploadSegment(position);
+    this.#witness.observe(upload === 'missing' ? undefined : position);
+    while (position !== undefined && this.#isLeft(position) && this.#member.isServing)
+      await this.#uploadSegment(position);
+  }
+
+  /** Reports whether a follower must upload: the leader may be unable to reach the archive, or there may be none. */
+  #isLeft(position: Position): boolean {
+    const { followerMs, heartbeatMs } = this.#limits;
+    // Without the leader's heartbeats, only renewals show a restore that the cluster still runs.
+    const graceMs = this.#witness.seesLeader ? heartbeatMs : 0;
+    return this.#canExtend(position) && this.#overdueMs(position, graceMs) >= followerMs;
   }
 
   /** Updates the restorable revision and the lag. */
@@ -282,23 +310,31 @@ export class Archiver {
       return;
     }
     this.#restorable = { revision: (this.#tail.markAt(position.index) ?? this.#tail.last).revision, at: position };
-    const isCurrent = position.index >= this.#tail.last.index;
-    this.#behindSinceMs = isCurrent ? undefined : this.#clock.nowMs() - this.#ageMs(position.index + 1);
+    const overdueMs = this.#overdueMs(position, this.#limits.heartbeatMs);
+    this.#behindSinceMs = overdueMs === 0 ? undefined : this.#clock.nowMs() - overdueMs;
   }
 
-  #ageMs(index: number): number {
+  #hasUrgent({ index }: Position): boolean {
+    return this.#backlog.sinceMs(index) !== undefined;
+  }
+
+  /** Returns the age of the oldest entry after a position. That of a renewal counts from `graceMs` later. */
+  #overdueMs({ index }: Position, graceMs: number): number {
     const nowMs = this.#clock.nowMs();
-    return Math.max(0, nowMs - (this.#tail.appliedAtMs(index) ?? nowMs));
+    const firstMs = this.#tail.appliedAtMs(index + 1) ?? nowMs;
+    const urgentMs = Math.max(firstMs, this.#backlog.sinceMs(index) ?? nowMs);
+    return Math.max(0, nowMs - Math.min(urgentMs, firstMs + graceMs));
   }
 
   #canExtend({ index }: Position): boolean {
     return index >= this.#tail.start.index && index < this.#tail.last.index;
   }
 
-  #needsBase({ isWhole, base, logBytes, segmentCount }: Position): boolean {
-    const { leastLogBytes, requestBytes } = this.#limits;
-    if (!isWhole || this.#requests.isPending) return true;
-    return logBytes + segmentCount * requestBytes > Math.max(leastLogBytes, base?.sizeBytes ?? 0);
+  #needsBase({ isWhole, base, logBytes, segmentCount, timeMs }: Position): boolean {
+    const { leastLogBytes, requestBytes, quietSegments, quietMs } = this.#limits;
+    if (base === undefined || !isWhole || this.#requests.isPending) return true;
+    if (base.sizeBytes < leastLogBytes && segmentCount >= quietSegments && timeMs - base.timeMs >= quietMs) return true;
+    return logBytes + segmentCount * requestBytes > Math.max(leastLogBytes, base.sizeBytes);
   }
 
   /** Uploads the entries after the position. With `heartbeatMs` there are none, and that is the segment's time. */
@@ -313,6 +349,7 @@ export class Archiver {
     await this.#archive.write(position.timeline, name, [encodeRecord(record), ...chunks]);
     position.addSegment({ ...mark, name, first, sizeBytes });
     this.#tail.release(position.index);
+    this.#lastUpload = name;
     this.#counts.segments++;
     this.#counts.bytes += sizeBytes;
   }

@@ -76,9 +76,9 @@ export class Keeper {
 
   async #audit(position: Position): Promise<void> {
     const { archive, locator, logger, onFlaw, onLost } = this.#parts;
-    const { timeline, index, base } = position;
+    const { timeline, base } = position;
     const fields = { timeline: timeline.number };
-    const { finding, fresh } = await locator.audit(timeline, index);
+    const { finding, fresh } = await locator.audit(position);
     if (finding === 'gone' || finding === 'forked') {
       logger.error(fields, FINDINGS[finding]);
       return onLost();

@@ -4,11 +4,12 @@ import type { Member } from '../../member/member.ts';
 import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { isLater } from '../chains.ts';
+import { type Base, parseSegment, rootOf } from '../format/names.ts';
 import { isSameState, type Mark } from '../format/records.ts';
-import { CLOCK_LIMITS } from '../limits.ts';
+import { type ArchiverLimits, CLOCK_LIMITS } from '../limits.ts';
 import { isSplit } from '../split.ts';
 import { clusterOf, originOf } from './member-state.ts';
-import { Position } from './position.ts';
+import { firstMark, Position } from './position.ts';
 import type { Tail } from './tail.ts';
 
 /** The result of a leader's periodic check of its timeline. */
@@ -25,7 +26,7 @@ interface LocatorParts {
   readonly cluster: string | undefined;
   readonly writer: (() => TimelineWriter | undefined) | undefined;
   readonly logger: Logger;
-  readonly claimMs: number;
+  readonly limits: ArchiverLimits;
   /** Aborts when the archiver closes. */
   readonly signal: AbortSignal;
 }
@@ -46,6 +47,9 @@ export class Locator {
   #position: Position | undefined;
   /** The id of a timeline that has another history than this member. */
   #forked: string | undefined;
+  /** The audits since this member began to lead, and what the last one has found. */
+  #audits = 0;
+  #audited: { readonly timelines: readonly Timeline[]; readonly base: Base | undefined } | undefined;
 
   constructor(member: Member, parts: LocatorParts) {
     this.#parts = parts;
@@ -62,6 +66,7 @@ export class Locator {
 
   /** Returns the position that a leader continues from, in a new timeline if necessary. */
   async asLeader(): Promise<Position> {
+    this.#audits = 0;
     const position = await this.#continueOrClaim();
     if (position.timeline.isReplaceable === true && position.index === 0) await this.#confirm(position.timeline);
     return position;
@@ -72,7 +77,8 @@ export class Locator {
    * and the other clusters write nothing. Source: Fischer's mutual exclusion, in Lamport 1987.
    */
   async #confirm({ id, number }: Timeline): Promise<void> {
-    const { logger, claimMs, signal } = this.#parts;
+    const { logger, limits, signal } = this.#parts;
+    const { claimMs } = limits;
     logger.warn(
       { waitMs: claimMs },
       'the object store ignores conditional writes; waiting before using a new timeline',
@@ -142,19 +148,53 @@ export class Locator {
     return head === undefined || this.#differs(head) ? undefined : position;
   }
 
-  /** Lists a timeline afresh and checks that it can be restored up to `index`, which was uploaded before the call. */
-  async audit(timeline: Timeline, index: number): Promise<Audit> {
-    const { timelines, own } = await this.#list(timeline);
+  /**
+   * Advances a follower to the segment that its leader names, with one read. The result is `unknown` if the leader
+   * names no new one, as that of release 0.5.0 never does.
+   */
+  async followLeader(position: Position): Promise<'found' | 'missing' | 'unknown'> {
+    if (!position.isWhole || !this.isOfGeneration(position.timeline)) return 'unknown';
+    const answer = await this.#member
+      .ask(this.#member.leader, { case: 'memberStatus', memberStatus: {} }, this.#parts.limits.askMs)
+      .catch(() => undefined);
+    const name = answer?.case === 'memberStatus' ? answer.memberStatus.lastUpload : '';
+    if (!name.startsWith(rootOf(position.timeline.number))) return 'unknown';
+    if (!parseSegment({ name, sizeBytes: 0 }).some((segment) => isLater(segment, position))) return 'unknown';
+    const head = await firstMark(this.#archive, position.timeline, name);
+    if (head === undefined || this.#differs(head)) return 'missing';
+    position.advanceTo(head);
+    return 'found';
+  }
+
+  /** Lists a chain afresh and checks that it can be restored up to `index`, which was uploaded before the call. */
+  async audit({ timeline, index, base }: Position): Promise<Audit> {
+    const { auditsPerListing, auditsPerRival, scrubBytes } = this.#parts.limits;
+    const round = this.#audits++;
+    const last = round % auditsPerListing > 0 && (await this.#hasSameTimelines(timeline)) ? this.#audited : undefined;
+    const { timelines } = last ?? (await this.#list(timeline));
     const listed = timelines.find(({ number }) => number === timeline.number);
     const fresh = new Position(timeline);
     if (listed !== undefined && ![timeline.id, ''].includes(listed.id)) return { finding: 'gone', fresh };
-    if (listed === undefined || listed.fault !== undefined) await this.#archive.renew(timeline);
-    if (await this.#contradicts(await fresh.refresh(this.#archive))) {
-      this.#forked = own?.id;
+    if (last === undefined && (listed === undefined || listed.fault !== undefined)) await this.#archive.renew(timeline);
+    // The scrubber reads a small base in every round, which shows more than a listing.
+    const isScrubbed = last?.base !== undefined && last.base.name === base?.name && last.base.sizeBytes <= scrubBytes;
+    if (await this.#contradicts(await fresh.refresh(this.#archive, isScrubbed ? last.base : undefined))) {
+      this.#forked = timeline.id;
       return { finding: 'forked', fresh };
     }
-    this.hasRival = await this.#findRival(timeline, timelines);
+    this.#audited = { timelines, base: fresh.base };
+    // A replaced cluster is most likely to run right after the restore, and it reports the conflict itself.
+    const isYoung = this.#member.io.clock.wallMs() - timeline.createdMs < CLOCK_LIMITS.overMs;
+    if (isYoung || this.hasRival || round % auditsPerRival === 0)
+      this.hasRival = await this.#findRival(timeline, timelines);
     return { finding: fresh.reach >= index ? 'whole' : 'broken', fresh };
+  }
+
+  /** Reports whether the member's timeline and the later ones are those of the last audit, without a listing. */
+  async #hasSameTimelines(own: Timeline): Promise<boolean> {
+    const known = [own, ...(this.#audited?.timelines.filter(({ number }) => number > own.number) ?? [])];
+    for (const { number, id } of known) if ((await this.#archive.recordedId(number)) !== id) return false;
+    return (await this.#archive.recordedId((known.at(-1) ?? own).number + 1)) === undefined;
   }
 
   /** Reports whether another cluster has continued an earlier timeline, so that no point is the latest. */

@@ -16,7 +16,7 @@ export class Position {
   isWhole = false;
   /** The total size of the segments since `base`. The sizes of this member's own uploads are before compression. */
   logBytes = 0;
-  /** The result of the last `refresh`. */
+  /** The result of the last `refresh` or `advanceTo`. */
   head: Mark | undefined;
   #segments: Segment[] = [];
 
@@ -35,10 +35,10 @@ export class Position {
 
   /**
    * Lists the objects that were added since the last call. Returns the mark of the newest one, or undefined if there is
-   * none or it is damaged. Errors: ArchiveError.
+   * none or it is damaged. With `knownBase`, only the log is listed. Errors: ArchiveError.
    */
-  async refresh(archive: Archive): Promise<Mark | undefined> {
-    const base = (await archive.bases(this.timeline)).at(-1);
+  async refresh(archive: Archive, knownBase?: Base): Promise<Mark | undefined> {
+    const base = knownBase ?? (await archive.bases(this.timeline)).at(-1);
     const from = Math.max(base?.index ?? 0, this.#segments.at(-1)?.index ?? 0);
     const added = await archive.segments(this.timeline, from);
     this.#segments = [...this.#segments.filter(({ index }) => index < from), ...added];
@@ -50,6 +50,13 @@ export class Position {
     if (mark === undefined) this.isWhole = false;
     this.head = mark;
     return mark;
+  }
+
+  /** Moves to an upload for whose chain the leader vouches. The next `refresh` lists the segments before it. */
+  advanceTo(head: Mark): void {
+    this.head = head;
+    this.index = head.index;
+    this.timeMs = head.timeMs;
   }
 
   addSegment(segment: Segment): void {
@@ -87,7 +94,8 @@ export class Position {
   }
 }
 
-async function firstMark(archive: Archive, timeline: Timeline, name: string): Promise<Mark | undefined> {
+/** Returns the mark of an object, or undefined if it is missing or damaged. Errors: ArchiveError. */
+export async function firstMark(archive: Archive, timeline: Timeline, name: string): Promise<Mark | undefined> {
   try {
     return decodeRecord(name, await firstOf(archive.read(timeline, name)), MARK_FIELDS);
   } catch (error) {

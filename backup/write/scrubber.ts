@@ -11,7 +11,7 @@ export interface Flaw {
   readonly isBroken: boolean;
 }
 
-type ScrubLimits = Pick<ArchiverLimits, 'scrubObjects' | 'scrubBytes'>;
+type ScrubLimits = Pick<ArchiverLimits, 'scrubObjects' | 'scrubBytes' | 'scrubAgain'>;
 
 /** Reads back the objects of the newest chain, a bounded amount in each round. */
 export class Scrubber {
@@ -29,13 +29,14 @@ export class Scrubber {
   /** Checks the objects of a fresh listing. Errors: ArchiveError UNAVAILABLE, NEWER. */
   async scrub({ timeline, base, needed }: Position): Promise<Flaw | undefined> {
     if (base === undefined) return undefined;
-    const { scrubObjects, scrubBytes } = this.#limits;
+    const { scrubObjects, scrubBytes, scrubAgain } = this.#limits;
     const round = ++this.#round;
     const names = new Set([base, ...needed].map(({ name }) => name));
     this.#read = new Map([...this.#read].filter(([name]) => names.has(name)));
     // A large base is read less often, so that it costs as much per round as the log.
     const isBaseDue = (round - this.#rank(base)) * scrubBytes >= base.sizeBytes || this.#rank(base) <= 0;
-    const log = [...needed].sort((a, b) => this.#rank(a) - this.#rank(b)).slice(0, scrubObjects);
+    const count = Math.min(scrubObjects, needed.filter((segment) => this.#rank(segment) <= 0).length + scrubAgain);
+    const log = [...needed].sort((a, b) => this.#rank(a) - this.#rank(b)).slice(0, count);
     let plannedBytes = 0;
     const due = log.filter(({ sizeBytes }) => {
       plannedBytes += sizeBytes;

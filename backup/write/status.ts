@@ -1,4 +1,5 @@
 import type { MetricSample } from '../../member/observer.ts';
+import { noRequests, REQUEST_KINDS } from '../object-store.ts';
 
 /** The state of continuous backup as one member sees it. The counts are those of its own uploads. */
 export interface ArchiverStatus {
@@ -10,7 +11,7 @@ export interface ArchiverStatus {
   readonly keyId: string;
   /** The newest revision that the member knows to be restorable; 0 for none. */
   readonly revision: number;
-  /** The age of the oldest entry that the member does not know to be restorable. */
+  /** The age of the oldest entry that the member does not know to be restorable, less the time that it may wait. */
   readonly lagMs: number;
   readonly tailBytes: number;
   readonly isFailing: boolean;
@@ -30,7 +31,7 @@ export interface ArchiverStatus {
 
 export const METRIC_PREFIX = 'keelson_backup_';
 
-export function archiverMetrics(status: ArchiverStatus): readonly MetricSample[] {
+export function archiverMetrics(status: ArchiverStatus, requests = noRequests()): readonly MetricSample[] {
   const sample = (name: string, value: number | boolean, help: string): MetricSample => ({
     name: `${METRIC_PREFIX}${name}`,
     type: name.endsWith('_total') ? 'counter' : 'gauge',
@@ -56,5 +57,9 @@ export function archiverMetrics(status: ArchiverStatus): readonly MetricSample[]
     sample('uploaded_bytes_total', status.bytes, 'Bytes of entries and rows that this member uploaded.'),
     sample('gaps_total', status.gaps, 'Times that entries were left out of the archive.'),
     sample('failures_total', status.failures, 'Failed attempts to use the archive.'),
+    ...REQUEST_KINDS.map((kind) => ({
+      ...sample('requests_total', requests[kind], 'Requests of this member and its proofs to the archive.'),
+      labels: { kind },
+    })),
   ];
 }

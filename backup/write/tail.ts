@@ -16,6 +16,8 @@ interface Block {
   readonly offsetMs: number;
   usedBytes: number;
   last: Mark;
+  /** The offset of the entry before the one that was last looked for. The archiver asks for both at every tick. */
+  cursor: number;
 }
 
 /**
@@ -57,7 +59,7 @@ export class Tail {
     if (block === undefined || followsJump || block.usedBytes + neededBytes > block.bytes.length) {
       const bytes = Buffer.allocUnsafeSlow(Math.max(neededBytes, this.#limits.blockBytes));
       while (this.#blocks.length > 0 && this.#sizeBytes + bytes.length > this.#limits.tailBytes) this.#dropOldest();
-      block = { bytes, followsJump, offsetMs: nowMs - mark.timeMs, usedBytes: 0, last: mark };
+      block = { bytes, followsJump, offsetMs: nowMs - mark.timeMs, usedBytes: 0, last: mark, cursor: 0 };
       this.#blocks.push(block);
       this.#sizeBytes += bytes.length;
     }
@@ -119,8 +121,12 @@ export class Tail {
 }
 
 /** Returns the offset of the block's first entry at or after `index`. */
-function offsetOf({ bytes }: Block, index: number): number {
-  let at = 0;
-  for (let skipped = readMark(bytes, 0).index; skipped < index; skipped++) at = entryEnd(bytes, at);
+function offsetOf(block: Block, index: number): number {
+  const { bytes, cursor } = block;
+  let at = readMark(bytes, cursor).index <= index ? cursor : 0;
+  for (let skipped = readMark(bytes, at).index; skipped < index; skipped++) {
+    block.cursor = at;
+    at = entryEnd(bytes, at);
+  }
   return at;
 }

@@ -41,13 +41,13 @@ export class Witness {
     return isRecent && (sighting.isNew || sighting.index >= member.machine.applied);
   }
 
-  /** Reports whether the archive must be listed again. Call it at every tick. */
+  /** Reports whether the archive must be checked again. Call it at every tick. */
   needsLook(): boolean {
     const { heartbeatMs, followerMs } = this.#limits;
     const pauseMs = this.#sinceMs(this.#lookedAtMs);
     if (this.seesLeader) {
       this.#waiting = undefined;
-      return pauseMs >= followerMs && this.#sinceMs(this.#sighting?.atMs) >= heartbeatMs;
+      return pauseMs >= followerMs && this.#sinceMs(this.#sighting?.atMs) >= heartbeatMs + followerMs;
     }
     const term = this.#member.header().raftTerm;
     if (this.#waiting?.term !== term) this.#waiting = { term, sinceMs: this.#member.io.clock.nowMs() };

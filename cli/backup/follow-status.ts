@@ -5,6 +5,7 @@ import type { MirrorSource } from '../../backup/mirror-source.ts';
 import type { Archiver } from '../../backup/write/archiver.ts';
 import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
+import { REQUESTS } from '../../server/archive/requests.ts';
 import { metricsText } from '../../server/member/metrics.ts';
 import { addressesOf, assertCanListen } from '../../server/process/preflight.ts';
 
@@ -81,7 +82,7 @@ function respond(response: ServerResponse, path: string | undefined, parts: Foll
 
 function metricsOf(parts: FollowParts): string {
   const value = Number(parts.source.isReachable);
-  return metricsText([...archiverMetrics(statusOf(parts)), { ...SOURCE_METRIC, value }]);
+  return metricsText([...archiverMetrics(statusOf(parts), REQUESTS), { ...SOURCE_METRIC, value }]);
 }
 
 /** Returns the archiver's status, with the failures and the lag of the copy included. */

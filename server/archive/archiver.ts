@@ -16,6 +16,8 @@ import { GENERATION_RANGE, parseGeneration } from '../master/generation/records.
 import { writerOf } from '../master/state/generation/generation.ts';
 import type { Logger } from '../process/log.ts';
 import { readCertificates } from './certificates.ts';
+import { Renewals } from './renewals.ts';
+import { REQUESTS } from './requests.ts';
 
 /** How long a changed backup is watched for failures: by the leader at most, by the others at least. */
 const TRIAL_MS = { least: 1_000, most: 15_000 };
@@ -62,6 +64,10 @@ export class MemberBackup {
     return this.#archiver?.status();
   }
 
+  get workingTimeline(): Timeline | undefined {
+    return this.#archiver?.workingTimeline;
+  }
+
   /** Uploads a base with every write so far. Only the leader can. Errors: Error. */
   async takeBase(): Promise<TakenBase> {
     if (this.#archiver === undefined) throw new Error('continuous backup is off: the cluster has no --backup-url');
@@ -89,7 +95,7 @@ export class MemberBackup {
   }
 
   async metrics(): Promise<readonly MetricSample[]> {
-    return this.#archiver === undefined ? [] : archiverMetrics(this.#archiver.status());
+    return this.#archiver === undefined ? [] : archiverMetrics(this.#archiver.status(), REQUESTS);
   }
 
   /** Uploads the last entries. Call it after the member has stopped. */
@@ -105,7 +111,7 @@ export class MemberBackup {
 }
 
 const identityOf = (settings: ArchiveSettings | undefined): unknown =>
-  settings && [JSON.stringify(settings.target), settings.keys, settings.retention];
+  settings && [JSON.stringify(settings.target), settings.keys, settings.retention, settings.storePrefix];
 
 /** Returns the place of an archive, without credentials. */
 export function locationOf({ target }: ArchiveSettings): string {
@@ -119,11 +125,17 @@ function startArchiver(member: Member, settings: ArchiveSettings, { logger, host
   if (certificates !== undefined && !archive.isEncrypted)
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates, host));
-  // Masters without nodes write nothing, and a restore must still see that they run.
-  const limits = { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs };
-  const ofMaster = certificates?.layout === 'master' && { limits, ...followGeneration(member) };
+  const ofMaster = certificates?.layout === 'master' && masterOptions(member, settings.storePrefix);
   return new Archiver(member, { archive, logger, files, retention, ...ofMaster });
 }
+
+/** Returns the options in which a master's archiver differs from others. */
+export const masterOptions = (member: Member, storePrefix?: string): Partial<ArchiverOptions> => ({
+  // Masters without nodes write nothing, and a restore must still see that they run.
+  limits: { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs },
+  renewals: new Renewals(storePrefix),
+  ...followGeneration(member),
+});
 
 /** Returns the options with which a master's archiver writes only to timelines of the generation in its state. */
 export function followGeneration(member: Member): Pick<ArchiverOptions, 'writer' | 'isPaused'> {

@@ -9,6 +9,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import type { Member } from '../../member/member.ts';
+import { REQUESTS } from './requests.ts';
 
 /** The file in a member's data directory that names the directory in which it has seen its archive. */
 const RECEIPT = '.backup-directory';
@@ -23,8 +24,8 @@ export interface ArchiveUse {
 /** Opens an archive without contacting it. The caller must close its store. */
 export function openArchive({ target, keys }: ArchiveSettings, { attempts, writer }: ArchiveUse = {}): Archive {
   const receipt = writer && join(writer.config.dataDir, RECEIPT);
-  const io = { clock: nodeClock, random: nodeRandom, attempts };
-  const store = target.type === 'file' ? new FileStore(target.path, receipt) : new S3Store(target.s3, io);
+  const io = { clock: nodeClock, random: nodeRandom, attempts, requests: REQUESTS };
+  const store = target.type === 'file' ? new FileStore(target.path, receipt, REQUESTS) : new S3Store(target.s3, io);
   return new Archive(store, { keys, random: nodeRandom, mayCompress: writer && (() => writer.isUpgraded) });
 }
 

@@ -1,4 +1,6 @@
 import { once } from 'node:events';
+import type { RequestCounts } from '../../backup/object-store.ts';
+import { addRequests } from '../archive/requests.ts';
 import { PROOF_LIMITS } from '../master/backup/limits.ts';
 import type { ProofAssignment } from '../master/backup/reconcilers.ts';
 import type { Verdict } from '../master/backup/records.ts';
@@ -14,7 +16,10 @@ export async function runDrill(assignment: ProofAssignment, signal: AbortSignal)
     report ??= result;
     child.kill('SIGKILL');
   };
-  child.once('message', end);
+  child.once('message', (message: { readonly report: Report; readonly requests: RequestCounts }) => {
+    addRequests(message.requests);
+    end(message.report);
+  });
   signal.addEventListener('abort', () => end({ obstacle: 'it was stopped' }));
   const timer = setTimeout(() => end({ obstacle: 'it did not finish in time' }), PROOF_LIMITS.durationMs).unref();
   child.once('spawn', () => child.send(assignment, () => undefined));

@@ -9,6 +9,7 @@ import { collectGarbage, memoryLimitBytes } from '../../io/node/memory.ts';
 import { sleep } from '../../io/timers.ts';
 import { drillArchive } from '../archive/drill.ts';
 import { openArchive } from '../archive/open.ts';
+import { REQUESTS } from '../archive/requests.ts';
 import { PROOF_LIMITS } from '../master/backup/limits.ts';
 import type { ProofAssignment } from '../master/backup/reconcilers.ts';
 import type { Verdict } from '../master/backup/records.ts';
@@ -23,7 +24,7 @@ export type Report = Verdict | { readonly obstacle: string };
 /** Runs one drill for the parent process. */
 export function main(): void {
   attachToParent('backup proof', { oom: 'first' });
-  const send = (report: Report): unknown => process.send?.(report);
+  const send = (report: Report): unknown => process.send?.({ report, requests: REQUESTS });
   process.once('message', (assignment: ProofAssignment) =>
     Promise.race([enforceBudget(assignment), prove(assignment)]).then(send, (error: unknown) =>
       send({ obstacle: messageOf(error) }),
@@ -33,7 +34,12 @@ export function main(): void {
 
 async function prove({ settings, root, directory, goal }: ProofAssignment): Promise<Verdict> {
   const archive = openArchive(requiredArchive(Settings.fromJSON(settings)), { attempts: S3_LIMITS.commandAttempts });
-  const options = { timeline: goal.timeline, directory, cluster: readCopy(pathsOf(root))?.settings };
+  const options = {
+    timeline: goal.timeline,
+    directory,
+    skipsForecast: true,
+    cluster: readCopy(pathsOf(root))?.settings,
+  };
   // An operator who sees the proof may discard the earlier keys.
   return evaluateDrill(drillArchive(archive.withFirstKey(), { ...options, target: { type: 'latest' } }), goal);
 }

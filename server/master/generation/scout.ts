@@ -3,7 +3,7 @@ import type { Clock } from '../../../io/interfaces.ts';
 import { using, withTimeout } from '../../host/wait.ts';
 import type { Generation } from '../state/generation/generation.ts';
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
-import { type ArchiveAccess, type Archived, archiveGeneration, NO_TIMELINE, readArchived } from './archived.ts';
+import { type ArchiveAccess, type Archived, ArchiveWatch, archiveGeneration, NO_TIMELINE } from './archived.ts';
 import { CALL, type Notice, postNotice, readGeneration } from './records.ts';
 
 /** How a master reaches other masters and the archive. */
@@ -25,6 +25,7 @@ export interface Peer {
 /** Exchanges generations with other masters and the archive. Every call ends within a deadline, and none fails. */
 export class Scout {
   readonly #io: ScoutIo;
+  readonly #watch = new ArchiveWatch();
   #isArchiveBusy = false;
 
   constructor(io: ScoutIo) {
@@ -47,7 +48,7 @@ export class Scout {
 
   /** Returns the archive's generations, or undefined if it is unreachable, is empty or there is none. */
   async readArchive(): Promise<Archived | undefined> {
-    const archived = await this.#useArchive(readArchived);
+    const archived = await this.#useArchive((access) => this.#watch.read(access));
     // An unmounted directory is empty too, and the generations in it would seem new when it returns.
     return [...(archived?.keys() ?? [])].some((timeline) => timeline !== NO_TIMELINE) ? archived : undefined;
   }
@@ -55,6 +56,7 @@ export class Scout {
   /** Tries to add a generation to a timeline. */
   async archive(generation: Generation, timeline: number): Promise<void> {
     await this.#useArchive((access) => archiveGeneration(access, { generation, timeline }));
+    this.#watch.forget();
   }
 
   async #call<T>(url: string, work: (kv: KvClient) => Promise<T>): Promise<T | undefined> {

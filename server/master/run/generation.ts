@@ -2,6 +2,7 @@ import { archiveSettings } from '../../../config/backup-options.ts';
 import type { Components } from '../../components.ts';
 import type { OpenMember } from '../../member/open.ts';
 import type { Ending } from '../../process/shutdown.ts';
+import type { ArchiveAccess } from '../generation/archived.ts';
 import { GenerationGuard } from '../generation/guard.ts';
 import { readGeneration } from '../generation/records.ts';
 import { Scout } from '../generation/scout.ts';
@@ -22,7 +23,8 @@ export async function startGuarded(
   master: Master,
   { start, components }: { readonly start: () => Promise<OpenMember>; readonly components: Components },
 ): Promise<{ readonly member: OpenMember; readonly reconcilers: readonly Reconciler[] }> {
-  const host = hostOf(master);
+  let backup: OpenMember['backup'] | undefined;
+  const host = hostOf(master, () => backup?.workingTimeline);
   const readStored = (): Promise<Generation> =>
     components.start(
       () => withIsolatedMember(master, async ({ kv }) => (await readGeneration(kv)).generation),
@@ -30,6 +32,7 @@ export async function startGuarded(
     );
   const survey = await checkStart(host, readStored);
   const member = await start();
+  backup = member.backup;
   await completeResume(master, member);
   // A fenced member serves no reads.
   await synchronize(host, member.kv, { mayWrite: false }).catch(() => undefined);
@@ -51,14 +54,20 @@ function secessionReconciler(master: Master, member: OpenMember): Reconciler {
   return { name: 'seceded-peers', inputs: { local: () => member.secededUrls() }, reconcile };
 }
 
-function hostOf(master: Master): GenerationHost {
+function hostOf(master: Master, ownTimeline: () => ArchiveAccess['own']): GenerationHost {
   const { machine, logger } = master;
   const scout = new Scout({
     clock: machine.clock,
     connect: (url) => connectTo(machine, [url]),
     openArchive: () => {
       const settings = archiveSettings(master.settings, machine.environment);
-      return settings && { sealKey: readSealKey(machine), store: machine.openArchive(settings, { attempts: 1 }).store };
+      return (
+        settings && {
+          sealKey: readSealKey(machine),
+          own: ownTimeline(),
+          store: machine.openArchive(settings, { attempts: 1 }).store,
+        }
+      );
     },
   });
   return {

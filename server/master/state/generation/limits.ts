@@ -6,6 +6,9 @@ export const GENERATION_LIMITS = {
   /** How often it visits the masters of earlier generations, and reads the archive. */
   visitMs: 5_000,
   readArchiveMs: 10_000,
+  /** Of those looks, one in so many lists the archive in any case, and one in so many reads the minor names too. */
+  looksPerListing: 360,
+  looksPerMinor: 12,
   /** How long after its start a generation makes those visits. The addresses then have other uses. */
   visitsEndMs: 30 * 24 * 3_600_000,
   /** A master without a leader for longer than this has been interrupted. An election takes less. */

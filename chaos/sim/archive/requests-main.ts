@@ -1,0 +1,16 @@
+// Prints the table of requests in docs/reference/archive.md. Each row begins when the retention is full, and has one proof.
+import { REQUEST_KINDS } from '../../../backup/object-store.ts';
+import { countRequests, HOUR_MS } from './requests.ts';
+
+const LOADS = { nothing: undefined, 'once a minute': 60_000, 'every second': 900 };
+
+process.stdout.write('| users write | PUT | LIST | GET | DELETE | a month |\n|---|--:|--:|--:|--:|--:|\n');
+for (const [name, writeMs] of Object.entries(LOADS)) {
+  const { perDay, dollarsPerMonth } = await countRequests({
+    warmUpMs: 6.5 * HOUR_MS,
+    durationMs: 6 * HOUR_MS,
+    writeMs,
+  });
+  const counts = REQUEST_KINDS.map((kind) => perDay[kind].toLocaleString('en-US'));
+  process.stdout.write(`| ${name} | ${counts.join(' | ')} | $${dollarsPerMonth.toFixed(2)} |\n`);
+}
