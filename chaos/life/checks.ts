@@ -15,6 +15,7 @@ import { type ClusterSettings, textIn } from '../../server/master/state/settings
 import { readPages } from '../../server/master/state/store.ts';
 import type { Informer } from '../kubernetes/informer.ts';
 import { cacheOf, checkRejected, SECRETS_PATH } from './clients.ts';
+import { providersOf } from './encryption.ts';
 import { apiUrlOf, type Box } from './lab.ts';
 import { type Life, RETENTION, withStore } from './life.ts';
 import { checkVolumes } from './volumes.ts';
@@ -52,7 +53,7 @@ async function checkMaster(life: Life, box: Box, informers: readonly Informer[])
     if (status !== 200) throw new Error(`${path} returns ${status}: ${text}`);
     return JSON.parse(text);
   };
-  const writes = [...life.writes];
+  const writes = life.writes.filter(({ name }) => !lab.kms?.givenUp.has(name));
   const { items } = await get<{ items: readonly Secret[] }>(SECRETS_PATH);
   const listed = items.map(({ metadata }) => `${metadata.name}@${metadata.resourceVersion}`).sort();
   const lost = writes.filter(
@@ -67,11 +68,14 @@ async function checkMaster(life: Life, box: Box, informers: readonly Informer[])
   const [ca, values] = [own?.keys['ca.crt'] ?? '', own?.settings?.values ?? {}];
   const retention = textIn(values, RETENTION).replace(/h.*/, 'h');
   const isRetentionKept = promises.retentions.includes(retention);
+  const providers = providersOf(box) ?? [];
   const faults = {
     [`has lost ${lost.map(({ name, revision }) => `${name}@${revision}`)}`]: lost.length > 0,
     "differs from an informer's cache": informers.some((informer) => cacheOf(informer).join() !== listed.join()),
     'has other keys or settings than the first master': !isDeepStrictEqual(own, first),
     'has Secrets under an old key': await withStore(lab, box, (kv) => hasStaleSecrets(kv, own?.settings)),
+    'stores Secrets in plain text after giving up its KMS':
+      providers[0]?.identity !== undefined && JSON.stringify(providers).includes('replaces-'),
     'still trusts an old CA': pemBlocks(ca).length > 1,
     'publishes other CAs than it trusts': published.data?.['client-ca-file'] !== ca,
     [`has the retention "${retention}" instead of "${promises.retentions.at(-1)}"`]: !isRetentionKept,

@@ -23,6 +23,7 @@ export const COMMANDS = {
   'cluster resume': DRAWN,
   'config set': DRAWN,
   'config unset': DRAWN,
+  'secrets give-up': DRAWN,
   'secrets rotate': DRAWN,
   'certs rotate': DRAWN,
   'certs revoke': DRAWN,

@@ -10,7 +10,7 @@ export class KmsServices {
   readonly keys = new Map<string, readonly KmsKey[]>();
   /** What the plugins at an address have instead, until the faults end. Without keys, they are down. */
   readonly faults = new Map<string, (keys: readonly KmsKey[]) => readonly KmsKey[]>();
-  /** Whether a service, a key or a value has been lost for good. Otherwise, nothing may be given up. */
+  /** Whether a service or a key has been lost for good. Otherwise, nothing may be given up. */
   hasLoss = false;
   /** The Secrets that Keelson has listed as the cost of a loss. */
   readonly givenUp = new Set<string>();

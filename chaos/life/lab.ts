@@ -7,6 +7,7 @@ import type { Host } from '../../server/host/host.ts';
 import type { MasterPaths } from '../../server/master/state/directory.ts';
 import type { Transport } from '../kubernetes/transport.ts';
 import type { DrawnCommand } from './commands.ts';
+import type { KmsServices } from './kms-services.ts';
 
 export interface Lab {
   readonly clock: Clock;
@@ -17,6 +18,7 @@ export interface Lab {
   readonly archiveUrl: string;
   /** A lab without them plays no episodes. */
   readonly controls?: Controls;
+  readonly kms?: KmsServices;
   /** Carries the administrator's calls to the API servers of the boxes that are not `isReplaced`. */
   readonly transport: Transport;
   send: Host['send'];

@@ -5,6 +5,7 @@ import { sleep } from '../../io/timers.ts';
 import { STATUS_LIMITS } from '../../server/master/status/limits.ts';
 import { recover, restore } from './disasters.ts';
 import { setFull } from './faults.ts';
+import { giveUp, giveUpAtRestore } from './kms.ts';
 import type { Box, CommandLine, Result } from './lab.ts';
 import type { Life, Status } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
@@ -77,6 +78,9 @@ export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
   'finish-upgrade': printed('upgrade --to'),
   'resume-controllers': printed('controllers resume'),
   'back-up': printed('backup now'),
+  'repair-kms': { words: /KMS plugin/, perform: async ({ lab }) => lab.kms?.faults.clear() },
+  'give-up': printed('secrets give-up', (life, on, line) => giveUp(life, on, { line })),
+  'give-up-at-restore': { words: /add --give-up-lost-keys/, perform: giveUpAtRestore },
   restart: { words: /restart it/, perform: (_, box) => box.powerOff().then(() => box.start()) },
   start: {
     words: /start it|start and connect|finish its join/,

@@ -9,10 +9,12 @@ import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
 import { awaitArchive, recover, restore, restoreSnapshot, resume } from './disasters.ts';
 import { rotateSecrets } from './encryption.ts';
 import { moveArchive, restoreWithoutArchive } from './episodes/archives.ts';
+import { divergeKms, loseKeys, restoreUnreadable } from './episodes/kms.ts';
 import { returnOldMasters } from './episodes/old-masters.ts';
 import { recoverMinority, tryRestore } from './episodes/second-cluster.ts';
 import type { Episode } from './episodes/sides.ts';
 import { useWrongMachine } from './episodes/wrong-machine.ts';
+import { rotateKms } from './kms.ts';
 import type { Box, Result } from './lab.ts';
 import { type Life, type Promises, RETENTION, succeeds } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
@@ -57,6 +59,7 @@ export const CHANGES = {
     return code === 0 && isBegun;
   },
   'rotate-secrets': rotateSecrets,
+  'rotate-kms': rotateKms,
   revoke: async (life, run) => {
     const isRevoked = await life.prng.pick([revokeUser, revokeUser, revokeAdmin])(life, run);
     const id = /\.([0-9a-f]{8})\./.exec(life.prng.pick(life.hosts).flags['token'] ?? '')?.[1];
@@ -106,6 +109,9 @@ export const EPISODES = {
   'trial-restore': episode(tryRestore),
   'recover-minority': episode(recoverMinority),
   'old-masters-return': episode(returnOldMasters),
+  'kms-differs': episode(divergeKms),
+  'kms-lost': episode(loseKeys),
+  'kms-restore': episode(restoreUnreadable),
   'wrong-machine': episode(useWrongMachine),
   'move-archive': episode(moveArchive),
   'restore-without-archive': episode(restoreWithoutArchive),

@@ -27,7 +27,6 @@ import type { Logger } from '../../../server/process/log.ts';
 import { serviceAccounts } from '../api-servers/server.ts';
 import { requestOf, textOf } from '../api-servers/transport.ts';
 import { createHost, followPki, type Placed, ROOT } from './host.ts';
-import { kmsOf } from './kms.ts';
 import { Process } from './process.ts';
 import type { Listener, Site } from './site.ts';
 
@@ -186,7 +185,7 @@ function readSecretsKeys({ site, volume }: Placed): ValueTransformer {
     ...secrets,
     fromStorage: (stored, key) => {
       const [prefix = '', name] = /^k8s:enc:kms:v2:([^:]+):/.exec(String(stored)) ?? [];
-      const isLost = name !== undefined && !kmsOf(site).keys.has(name);
+      const isLost = name !== undefined && !site.kms.keys.has(name);
       return isLost ? identity.fromStorage(stored.subarray(prefix.length), key) : secrets.fromStorage(stored, key);
     },
   };

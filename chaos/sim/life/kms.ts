@@ -3,28 +3,20 @@ import { withKeys } from '../../../apiserver/scheme/pending-key.ts';
 import { type KmsIo, protocol } from '../../../apiserver/store/encryption/kms.ts';
 import type { Methods } from '../../../apiserver/store/encryption/kms-protocol.ts';
 import { sleep } from '../../../io/timers.ts';
-import { type KmsKey, KmsServices } from '../../life/kms-services.ts';
+import type { KmsKey } from '../../life/kms-services.ts';
 import type { Caller, Site } from './site.ts';
 
 // Loading a module takes real time, which must not pass during a run.
 await withKeys(protocol);
 
 const LATENCY_MS = 5;
-const services = new WeakMap<Site, KmsServices>();
-
-/** Returns the key management services of a site. */
-export function kmsOf(site: Site): KmsServices {
-  const known = services.get(site) ?? new KmsServices();
-  services.set(site, known);
-  return known;
-}
 
 /** Returns the `callKms` of a process. A plugin's socket is named after its service. */
 export const connectKms =
   (site: Site, { address, process }: Caller): KmsIo['callKms'] =>
   async ({ socket }, method, request) => {
     await sleep(process.clock, LATENCY_MS);
-    const [current, ...others] = kmsOf(site).keysAt(socket.slice(1), address);
+    const [current, ...others] = site.kms.keysAt(socket.slice(1), address);
     if (current === undefined) throw errorOf(status.UNAVAILABLE);
     return pluginOf(current, others)[method](request as never) as never;
   };

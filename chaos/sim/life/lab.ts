@@ -48,6 +48,7 @@ function createLab(site: Site): Lab {
     clock,
     boxes,
     archiveUrl: 'file:///archive',
+    kms: site.kms,
     controls: createControls(site),
     transport: new SimTransport(world.clock, prng, stationAt),
     faults: {
@@ -64,6 +65,7 @@ function createLab(site: Site): Lab {
           prng.between(1, 400),
           () => box.isActive && box.powerOff().then(() => box.start()),
         ),
+      'stop the KMS plugin of': ({ address }) => site.kms.faults.set(address, () => []),
       'kill the API server of': (box) => observer.servers.get(box)?.run.kill(),
       'fail the archive of all and': () => {
         site.buckets.faults.failed = prng.pick([0.1, 1]);
@@ -81,6 +83,7 @@ function createLab(site: Site): Lab {
     connect: (options) => connectStore(site, user, options),
     heal: ({ disturbsSteps }) => {
       world.network.heal();
+      site.kms.faults.clear();
       for (const { volume } of boxes) volume.disk.heal();
       [site.disturbsSteps, site.otherStoreCa, site.buckets.faults.failed] = [disturbsSteps, undefined, 0];
     },

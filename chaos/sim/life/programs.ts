@@ -26,6 +26,7 @@ import { resumeMaster } from '../../../server/master/recovery/resume.ts';
 import { recordIssued, revoke } from '../../../server/master/revocation/commands.ts';
 import { archiveIn } from '../../../server/master/settings/archive.ts';
 import { requireClusterName, rotateSecrets, setSettings } from '../../../server/master/settings/commands.ts';
+import { giveUp } from '../../../server/master/settings/encryption/give-up.ts';
 import { upgrade } from '../../../server/master/settings/upgrade/command.ts';
 import { adminAccess } from '../../../server/master/state/admin-api.ts';
 import { type MasterMachine, requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
@@ -85,6 +86,7 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
   'cluster resume': async ({ machine, say }) => linesOf(await resumeMaster(machine, FOR_REAL)).forEach(say),
   'config set': configure,
   'config unset': configure,
+  'secrets give-up': ({ machine, flag, say }) => giveUp(machine, { confirm: flag('confirm'), say }),
   'secrets rotate': ({ machine, say }) => rotateSecrets(machine, say),
   'certs rotate': async ({ machine, flag, say }) =>
     flag('ca') === undefined

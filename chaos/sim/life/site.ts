@@ -7,6 +7,7 @@ import { sleep } from '../../../io/timers.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { type HttpRequest, type HttpResponse, NoResponse } from '../../../kube-client/connections.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
+import { KmsServices } from '../../life/kms-services.ts';
 import type { World } from '../world.ts';
 import { Buckets } from './buckets.ts';
 import type { Process } from './process.ts';
@@ -45,6 +46,7 @@ export class Site {
   readonly buckets: Buckets;
   /** The only CAs that another store of the API servers accepts, while nobody renews its files. */
   otherStoreCa: string | undefined;
+  readonly kms = new KmsServices();
   disturbsSteps = false;
   /** When a fault last hit a process or the network. */
   disturbedMs = Number.NEGATIVE_INFINITY;
