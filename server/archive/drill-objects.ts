@@ -6,6 +6,7 @@ import type { CheckOptions } from '../../apiserver/store-check/stored-resources.
 import type { Files } from '../../backup/files.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { counted } from '../../base/counted.ts';
+import { printable } from '../../base/printable.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { combine } from '../master/recovery/evidence.ts';
@@ -79,9 +80,11 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
       ...(RELEASES.includes(release) ? [] : [`this Keelson cannot serve the cluster's Kubernetes ${release}`]),
       ...(isDryRun ? [] : unreadable),
     ],
-    outages,
+    outages: isDryRun ? [] : outages,
     warnings: [
-      ...(isDryRun ? unreadable : []),
+      ...(isDryRun
+        ? findings.flatMap(({ key, fault }) => (fault ? `${printable(key)} cannot be read (${fault})` : []))
+        : []),
       ...summarize(unserved, 'would not be served'),
       ...(lacksKeys
         ? ["the keys of the Secrets are not in the archive: a restore needs a copy of a master's pki/"]

@@ -56,6 +56,8 @@ interface Failure extends Outcome {
  * Source: apiserver storage/value/encrypt/envelope/kmsv2, and server/options/encryptionconfig.
  */
 export class KmsProvider implements ValueTransformer {
+  /** When the plugin last rejected a key. */
+  rejectedMs = Number.NEGATIVE_INFINITY;
   readonly #settings: KmsSettings;
   readonly #io: KmsIo;
   /** Decrypted seeds, calls in progress and failed calls, by `idOf`. */
@@ -206,7 +208,9 @@ export class KmsProvider implements ValueTransformer {
         const failure = this.#failure('did not decrypt the key', error);
         if (isOutage(error)) this.#outage = failure;
         if (isDown) return failure;
-        if (isWorking) return { ...failure, fault: 'missing-key' };
+        if (!isWorking) continue;
+        this.rejectedMs = this.#io.clock.nowMs();
+        return { ...failure, fault: 'missing-key' };
       }
     }
   }
@@ -225,7 +229,7 @@ export class KmsProvider implements ValueTransformer {
   }
 
   #failure(what: string, error: unknown): Failure {
-    const problem = `KMS plugin ${this.#settings.name} ${what}: ${messageOf(error)}`;
+    const problem = `KMS plugin ${this.#settings.name} ${what}: ${messageOf(error).replace(/\. Resolution note: *$/, '')}`;
     return { problem, fault: 'unavailable', untilMs: this.#io.clock.nowMs() + KMS_LIMITS.failureMs };
   }
 

@@ -51,8 +51,10 @@ async function probeApiServer(
 ): Promise<ApiServerStatus> {
   const { url } = server;
   const connections = { send: (request: HttpRequest) => host.send(access, request) };
-  const { state, problem, failedChecks = [] } = await probeReadiness(connections, { url, timeoutMs });
+  const { state, problem: full, failedChecks = [] } = await probeReadiness(connections, { url, timeoutMs });
   if (state === 'ready') return { ...server, ready: true, responds: true };
+  // All checks of the start fail together.
+  const problem = full.replaceAll(/, poststarthook\/[^,]+/g, '');
   // Without its KMS, a server may also fail the checks of its start.
   const check = failedChecks.includes(KMS_CHECK) && !failedChecks.includes('etcd') ? KMS_CHECK : failedChecks[0];
   const detail =

@@ -109,7 +109,8 @@ class Voter {
     const atMs = this.#master.clock.nowMs();
     for (const [ciphertext, last] of this.#tried) {
       const sample = samples.find((each) => each.ciphertext === ciphertext);
-      const maxAgeMs = sample && rejectersOf(sample).length > 0 ? KEY_LIMITS.disputedMs : KEY_LIMITS.verdictMs;
+      const isDoubtful = this.#plugin.rejectedMs > last.atMs || (sample && rejectersOf(sample).length > 0);
+      const maxAgeMs = isDoubtful ? KEY_LIMITS.disputedMs : KEY_LIMITS.verdictMs;
       if (sample === undefined || last.keyId !== keyId || atMs - last.atMs >= maxAgeMs) this.#tried.delete(ciphertext);
     }
     for (const sample of samples.filter(({ ciphertext }) => !this.#tried.has(ciphertext)))

@@ -77,12 +77,16 @@ const ADVICE: Readonly<Record<Loss['fault'], readonly [alternative: string, cond
   damaged: ['A backup may have earlier versions.', 'To delete these values,'],
 };
 
+const CONSEQUENCES =
+  'Controllers will then delete the dependents of these objects, and the volumes of deleted claims unless their reclaim policy is Retain.';
+
 function describeLoss(loss: Loss, { root, environment }: MasterMachine): string {
   const [alternative, condition] = ADVICE[loss.fault];
   const lines = [
     `${loss.title}. Giving up costs ${counted(loss.objects.length, 'object')}.`,
     ...namesOf(loss).map((name) => `  ${name}`),
     ...(loss.objects.length > 0 ? [alternative] : []),
+    ...(namesOf(loss).every((name) => /\/(?:secrets|configmaps)\//.test(name)) ? [] : [CONSEQUENCES]),
     `${condition} run ${programName(environment)} secrets give-up --confirm ${codeOf(loss)} --data-dir ${shellWord(root)}`,
   ];
   return lines.map(printable).join('\n');

@@ -8,7 +8,7 @@ export const KEY_LIMITS = {
   proposalMs: 15_000,
   /** How long a master reuses its verdict on a sample. Each call to a KMS may cost money. */
   verdictMs: 600_000,
-  /** The same, while any master rejects that sample. */
+  /** The same, while any master rejects that sample, or this one rejects any key. */
   disputedMs: 10_000,
   /** How often a master tries to update the record while other writes come first. It then waits for its next check. */
   attempts: 8,

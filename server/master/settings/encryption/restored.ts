@@ -11,6 +11,7 @@ import { COPY_FILE } from '../../state/settings/copy.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../../state/settings/secret-keys.ts';
 import type { Changes, Values } from '../../state/settings/values.ts';
 import type { Encrypting } from '../stored-secrets.ts';
+import { KEY_LIMITS } from './limits.ts';
 import { deleteObjects, findLosses, namesOf, withoutKms } from './losses.ts';
 import { findWorse, nameObjects, type ObjectSource, type Survey } from './survey.ts';
 
@@ -34,7 +35,8 @@ export async function findKeyObstacle(survey: Survey, restored: Restored): Promi
   // Up to release 0.5.0, this was the way to start without the keys.
   if (flags[SECRETS_ENCRYPTION] === null) return undefined;
   const locked = unreadable.filter(lacksKey);
-  const cost = locked.length === 0 ? 'no object' : nameObjects(locked);
+  const rest = locked.length > KEY_LIMITS.namedObjects ? ' (--restore with --dry-run lists all)' : '';
+  const cost = locked.length === 0 ? 'no object' : nameObjects(locked) + rest;
   const reject = (problem: string): UsageError =>
     new UsageError(`${problem}. Giving up costs ${cost}; only if the keys are lost for good, add --${GIVE_UP_FLAG}`, {
       isTransient: true,

@@ -71,6 +71,6 @@ const awaitMasters = (io: RolloutIo, claim: string, read: () => Promise<(master:
         return names.length === 0 ? undefined : `waiting for ${names.join(', ')} to confirm ${claim}`;
       },
       explain: (awaited) =>
-        `timed out ${awaited}. If the KMS works there, nothing is lost: repair the plugin on this machine. Otherwise, start or upgrade those masters`,
+        `timed out ${awaited}. If the KMS works there, nothing is lost: repair the plugin on this machine. Otherwise, restart or upgrade those masters`,
     },
   );

@@ -1,7 +1,7 @@
 /** Finds the stored objects that some settings cannot read. */
 
 import type { KmsIo, KmsProvider } from '../../../../apiserver/store/encryption/kms.ts';
-import { checkStore, decodeOnly, type Finding } from '../../../../apiserver/store-check/check-store.ts';
+import { checkStore, decodeOnly, type Finding, kmsNameOf } from '../../../../apiserver/store-check/check-store.ts';
 import { printable } from '../../../../base/printable.ts';
 import { parseEncryption } from '../../../../config/apiserver/encryption-options.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
@@ -52,16 +52,19 @@ export async function findOutages(plugins: readonly KmsProvider[]): Promise<Surv
   return new Map(checks.flatMap(([name, problem]) => (problem === undefined ? [] : [[name, problem]])));
 }
 
-/** Returns the unreadable objects that the settings `before` can read, now or when their KMS returns. */
+/** Returns the unreadable objects that the settings `before` can read, or might read with another state of their KMS. */
 export async function findWorse(
-  { unreadable }: Survey,
+  { unreadable, providers }: Survey,
   before: Encrypting,
   source: ObjectSource,
 ): Promise<readonly Finding[]> {
   if (unreadable.length === 0) return [];
-  const faults = new Map((await surveyObjects(before, source)).unreadable.map(({ key, fault }) => [key, fault]));
+  const earlier = await surveyObjects(before, source);
+  const faults = new Map(earlier.unreadable.map(({ key, fault }) => [key, fault]));
+  const dropped = earlier.providers.filter((name) => !providers.includes(name));
   return unreadable.filter(
-    ({ key, fault }) => !faults.has(key) || (faults.get(key) === 'unavailable' && fault !== 'unavailable'),
+    ({ key, encryptedWith }) =>
+      !faults.has(key) || (faults.get(key) !== 'damaged' && dropped.includes(kmsNameOf(encryptedWith) ?? '')),
   );
 }
 
