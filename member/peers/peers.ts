@@ -313,6 +313,7 @@ export class Peers {
   #refusal(id: MemberId, hello: PeerHello): string | undefined {
     this.#heard(id, hello);
     if (hello.from !== id) return `member ${hex(id)} was expected there, found ${hex(hello.from)}`;
+    if (hello.removed) return 'it reports that this member was removed';
     return isJoining(hello) ? 'a member that has not joined yet' : refusalOf(this.#options.self, hello);
   }
 

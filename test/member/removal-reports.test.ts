@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { PEER_LIMITS } from '../../member/limits.ts';
 import { startMember } from '../../member/member.ts';
 import { MemberRemovedError, unmarkRemoved } from '../../member/start/removed.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
@@ -45,6 +46,9 @@ describe('a member that forces a new cluster', { concurrency: true, timeout: 90_
       const majority = cluster.names.filter((name) => name !== forced);
       await force(cluster, forced);
       await assertContinue(cluster, majority);
+      await pause(2 * PEER_LIMITS.lastBackoffMs);
+      for (const name of majority)
+        assert.equal(cluster.events.get(name)?.filter(({ type }) => type === 'peerSeceded').length, 1);
       for (const name of majority) await cluster.kill(name);
       await cluster.start(...majority);
       await assertContinue(cluster, majority);

@@ -1,6 +1,7 @@
 /** The operator starts a second cluster while the first one runs. */
 
 import { sleep } from '../../../io/timers.ts';
+import { requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
 import { GENERATION_LIMITS } from '../../../server/master/state/generation/limits.ts';
 import { revokeUser } from '../credentials.ts';
 import { ARCHIVE, type Box } from '../lab.ts';
@@ -76,6 +77,9 @@ export const recoverMinority: Episode = async (life, controls) => {
   await life.pause(30_000);
   await checkSides(life, { phase: 'beside a recovered minority', running: [majority, [box]] });
   assertRan(majority);
+  for (const { name, paths } of majority)
+    if (storeAccess(paths, requireRecord(paths)).endpoints.some((url) => url.includes(box.address)))
+      lab.fail(`commands on ${name} may reach the other cluster`);
   if (prng.chance(0.5)) await revokeUser(life, life.run);
   if (prng.chance(0.5)) await restartBoth(life, majority, box);
   box.history.isLeaving = true;

@@ -116,7 +116,7 @@ export async function fenceSelf(
   const mayBeRunning = 2 * left.length > others.length + 1;
   return new ExitError(
     mayBeRunning ? EXIT.failure : EXIT.removed,
-    `a restore or recovery has replaced this cluster: this master belongs to ${describeGeneration(own)}, and ${describeGeneration(latest)} succeeds it. It serves nothing, and its data is intact. To use this machine again, move the contents of ${host.root} away and join. If that was only a trial, stop it and run: keelson cluster resume --data-dir ${host.root}`,
+    `a restore or recovery has replaced this cluster: this master belongs to ${describeGeneration(own)}, and ${describeGeneration(latest)} succeeds it. It serves nothing, and its data is intact. To use this machine again, move the contents of ${host.root} away and join. If that was a trial or a mistake, stop it and run: keelson cluster resume --data-dir ${host.root}`,
     { action: 'rejoin' },
   );
 }
