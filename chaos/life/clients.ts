@@ -76,6 +76,7 @@ export function cacheOf({ steps }: Informer): readonly string[] {
         ? [step.object]
         : [])
       cache.set(name, resourceVersion);
+    if (step.type === 'event' && step.kind === 'DELETED') cache.delete(step.object.name);
   }
   return [...cache].map((entry) => entry.join('@')).sort();
 }

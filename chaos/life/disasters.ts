@@ -4,6 +4,7 @@ import { EXIT } from '../../config/usage-error.ts';
 import { sleep } from '../../io/timers.ts';
 import { hasStore } from '../../server/master/state/directory.ts';
 import { revokeAdmin } from './credentials.ts';
+import { giveUpAtRestore } from './kms.ts';
 import type { Box } from './lab.ts';
 import { type Life, recordOf } from './life.ts';
 import { reinstall, START_MS } from './membership.ts';
@@ -153,6 +154,7 @@ export async function startSuccessor(life: Life, boxes: readonly Box[]): Promise
   }
   const isDecided = (): boolean => boxes.some(({ isReady }) => isReady) || !boxes.some(({ isActive }) => isActive);
   if (!(await life.until(30_000, isDecided))) life.lab.heal({ disturbsSteps: false });
+  for (const box of boxes) if (box.exit?.action === 'give-up-at-restore') await giveUpAtRestore(life, box);
   await life.until(START_MS, isDecided);
   const ready = boxes.find(({ isReady }) => isReady);
   if (ready !== undefined) await checkVolumes(life, ready);

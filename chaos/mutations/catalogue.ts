@@ -3,10 +3,12 @@ import { CONSENSUS_MUTATIONS } from './consensus.ts';
 import { CONTROLLER_MUTATIONS } from './controllers.ts';
 import { DURABILITY_MUTATIONS } from './durability.ts';
 import { GENERATION_MUTATIONS } from './generations.ts';
+import { KEY_MUTATIONS } from './keys.ts';
 import { LEASE_MUTATIONS } from './leases.ts';
 import { MASTER_MUTATIONS } from './masters.ts';
 import type { Mutation } from './mutation.ts';
 import { PROGRESS_MUTATIONS } from './progress.ts';
+import { RECOVERY_MUTATIONS } from './recovery.ts';
 import { STORE_MUTATIONS } from './store.ts';
 import { TAKEOVER_MUTATIONS } from './takeover.ts';
 import { WATCH_MUTATIONS } from './watch.ts';
@@ -20,6 +22,8 @@ export const MUTATIONS: readonly Mutation[] = [
   ...LEASE_MUTATIONS,
   ...ARCHIVE_MUTATIONS,
   ...MASTER_MUTATIONS,
+  ...RECOVERY_MUTATIONS,
+  ...KEY_MUTATIONS,
   ...CONTROLLER_MUTATIONS,
   ...PROGRESS_MUTATIONS,
   ...TAKEOVER_MUTATIONS,
