@@ -303,6 +303,16 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   );
 });
 
+test('a master that release 0.5.0 has stopped for a mistaken recovery is resumed', async () => {
+  await third.server?.stop();
+  await writeFile(join(third.dataDir, 'store', 'REMOVED'), 'removed\n');
+  const { code, stderr } = await third.keelson(...third.args);
+  assert.equal(code, 3, stderr);
+  await output(third.keelson(...(/run: keelson (.*)/.exec(stderr)?.[1]?.split(' ') ?? [])));
+  await third.start();
+  await load.assertStoredOn(third);
+});
+
 test('one survivor is recovered, and starts with its usual command line', async () => {
   assert.match((await first.keelson('cluster', 'recover')).stderr, /uses this directory; stop it first/);
   await load.assertStoredOn(first);

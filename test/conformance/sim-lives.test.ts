@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROCEDURE_NAMES } from '../../chaos/life/procedures.ts';
+import { EPISODES, PROCEDURE_NAMES } from '../../chaos/life/procedures.ts';
 import { completionOf, drawProcedures } from '../../chaos/life/story.ts';
 import { traceHealthyLife } from '../chaos/lives.ts';
 import { variants } from '../kit/variants.ts';
@@ -15,8 +15,12 @@ async function play(seed: number, procedures: readonly string[]): Promise<void> 
   for (const name of procedures) if (trace.includes(completionOf(name))) completed.add(name);
 }
 
-for (const [seed, name] of PROCEDURE_NAMES.entries()) {
-  const procedures = [name, ...drawProcedures(seed).slice(1, 3)];
+const EPISODE_NAMES = Object.keys(EPISODES);
+const OTHER_NAMES = PROCEDURE_NAMES.filter((name) => !EPISODE_NAMES.includes(name));
+
+for (const [seed, name] of OTHER_NAMES.entries()) {
+  const second = OTHER_NAMES[(seed + 5) % OTHER_NAMES.length] ?? name;
+  const procedures = [name, second, ...EPISODE_NAMES.slice(seed, seed + 1)];
   test(`a life ends healthy: ${procedures.join(', ')}`, () => play(seed, procedures));
 }
 
