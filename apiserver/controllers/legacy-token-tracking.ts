@@ -13,7 +13,8 @@ export async function trackLegacyTokens({ catalog, registry, clock }: Controller
   const configMaps = builtIn(catalog, '', 'v1', 'configmaps');
   if (configMaps === undefined) return;
   const cache = registry.cache(configMaps);
-  await cache.ready();
+  // Any ConfigMap that cannot be decrypted stalls the cache, which must not keep the server from starting.
+  await cache.ready().catch(() => undefined);
   if (cache.get(NAMESPACE, NAME) !== undefined) return;
   const object = {
     kind: 'ConfigMap',

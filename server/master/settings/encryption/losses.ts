@@ -1,7 +1,7 @@
 /** What an operator can give up, and how. */
 
 import { type Provider, parseEncryptionConfiguration } from '../../../../apiserver/store/encryption/config.ts';
-import { seedIn } from '../../../../apiserver/store/encryption/kms.ts';
+import { type KmsIo, seedIn } from '../../../../apiserver/store/encryption/kms.ts';
 import type { WrappedSeed } from '../../../../apiserver/store/encryption/kms-protocol.ts';
 import { valueBuffer } from '../../../../apiserver/store/object-store.ts';
 import type { Fault } from '../../../../apiserver/store/unreadable.ts';
@@ -9,7 +9,6 @@ import { IDENTITY, kmsNameOf } from '../../../../apiserver/store-check/check-sto
 import { bytesOf, utf8Text } from '../../../../base/bytes.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
-import type { Host } from '../../../host/host.ts';
 import { CALL } from '../../../host/limits.ts';
 import { createSecret, encryptionConfigOf, PROVIDER_CONFIG } from '../../state/settings/secret-keys.ts';
 import type { Values } from '../../state/settings/values.ts';
@@ -40,7 +39,7 @@ interface LostObject {
 export async function findLosses(
   settings: Encrypting,
   stores: readonly KvClient[],
-  host: Host,
+  host: KmsIo,
 ): Promise<readonly Loss[]> {
   const losses = new Map<string, Loss>();
   const add = (loss: Omit<Loss, 'objects'>): Loss => {
