@@ -4,7 +4,8 @@ import { KEPT_LABEL } from '../../../apiserver/past/restore/effects.ts';
 import { type Afterwards, forecastRestore } from '../../../apiserver/past/restore/forecast.ts';
 import type { StoredState } from '../../../apiserver/past/restore/stored-point.ts';
 import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';
-import { unencrypted } from '../../../apiserver/store/encryption/encryption.ts';
+import { encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
+import { encryptionOf, unencrypted } from '../../../apiserver/store/encryption/encryption.ts';
 import { KeyUnavailable } from '../../../apiserver/store/encryption/transformer.ts';
 import { objectKey } from '../../../apiserver/store/keys.ts';
 import { builtInResources } from '../../../apiserver/store-check/stored-resources.ts';
@@ -176,4 +177,16 @@ test("a user's name stays text in a plan and in its command", async () => {
     rows['Access']?.[1],
     "  RoleBinding a/$(id)%1B[2J: kubectl delete 'rolebinding/$(id)%1B[2J' -n a --wait=false",
   );
+});
+
+test('a volume in encrypted protobuf is kept, and stays encrypted', async () => {
+  const providers = [{ aesgcm: { keys: [{ name: 'a', secret: btoa('k'.repeat(32)) }] } }];
+  const config = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' };
+  const transformerOf = encryptionOf(JSON.stringify({ ...config, resources: [{ resources: ['*.*'], providers }] }));
+  const transformer = transformerOf({ group: '', resource: 'persistentvolumes' });
+  const { schema } = DEFINITIONS.find(({ kind }) => kind === 'PersistentVolume') ?? assert.fail();
+  const { key, value: json } = volume();
+  const value = transformer.toStorage(Buffer.from(encodeEnvelope(JSON.parse(json.toString()), schema)), key);
+  const [kept] = (await forecastRestore({ ...stateOf([{ key, value }]), transformerOf }, ALONE)).keptVolumes;
+  assert.match(transformer.fromStorage(kept?.value ?? assert.fail(), key).value.toString(), /"volumeHandle":"h".*"Retain"/);
 });
