@@ -24,6 +24,7 @@ import { formedStore } from '../../storage/snapshots/backend-forms.ts';
 import type { Host } from '../host/host.ts';
 import { describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
 import { describePlan, type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
+import { findRunningElsewhere } from '../master/recovery/gather.ts';
 import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
@@ -139,16 +140,15 @@ async function previewStart(
 async function checkSource(
   archive: Archive,
   { startsMaster = false, layout }: BackupRestoreSettings & { readonly layout: CertDirectory['layout'] | undefined },
-  { clock, warn, printProgress }: Host,
+  host: Host,
 ): Promise<void> {
+  const { clock, warn } = host;
   const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
   const watch = { clock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
-  const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch), {
-    clock,
-    printProgress,
-  });
-  if (running === undefined) return;
-  const fact = `the cluster that writes timeline ${running} is still running`;
+  const found = Promise.all([findRunningSource(archive, watch), findRunningElsewhere(archive, watch, host)]);
+  const [running, elsewhere] = await whileWaiting('Checking that the source has stopped', found, host);
+  if (running === undefined && elsewhere === undefined) return;
+  const fact = `the cluster that writes ${elsewhere ?? `timeline ${running}`} is still running`;
   if (startsMaster)
     throw new UsageError(`--restore: ${fact}; stop all its masters first, or try the backup with keelson backup drill`);
   warn(`${fact}; stop it before you start the copy, or give the copy another --backup-url`);

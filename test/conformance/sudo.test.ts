@@ -29,6 +29,7 @@ const WHILE_RUNNING: Rows = {
   'backup repair': [ARCHIVE],
   'backup remove': [`${ARCHIVE} --timeline=1`, /timeline/],
   'snapshot save': ['../home/saved.db'],
+  'snapshot inspect': ['../home/saved.db'],
   adopt: ['--finish', /adopt/],
   'certs revoke': ['--user=nobody --unlisted'],
   'cluster remove': ['absent', /absent/],

@@ -188,5 +188,8 @@ test('a volume in encrypted protobuf is kept, and stays encrypted', async () => 
   const { key, value: json } = volume();
   const value = transformer.toStorage(Buffer.from(encodeEnvelope(JSON.parse(json.toString()), schema)), key);
   const [kept] = (await forecastRestore({ ...stateOf([{ key, value }]), transformerOf }, ALONE)).keptVolumes;
-  assert.match(transformer.fromStorage(kept?.value ?? assert.fail(), key).value.toString(), /"volumeHandle":"h".*"Retain"/);
+  assert.match(
+    transformer.fromStorage(kept?.value ?? assert.fail(), key).value.toString(),
+    /"volumeHandle":"h".*"Retain"/,
+  );
 });
