@@ -14,7 +14,6 @@ import { RELEASE_FLAG, releaseIn } from '../state/settings/release.ts';
 import { inheritedValues } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { sharedOf } from './convert.ts';
-import { GIVE_UP_FLAG } from './encryption/restored.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import type { LocalSettings } from './local.ts';
 import { problemsOf } from './report.ts';
@@ -33,7 +32,7 @@ export function chooseSettings(
 ): Promise<StartSettings> {
   const starting = { kv, machine, sealKey: readSealKey(machine), copy, overrides };
   return record.state === 'founding'
-    ? bootstrapSettings(starting, { givesUp: settings.get(GIVE_UP_FLAG) })
+    ? bootstrapSettings(starting, { givesUp: settings.get('give-up-lost-keys') })
     : fetchSettings(starting);
 }
 

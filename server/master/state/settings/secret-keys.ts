@@ -25,9 +25,9 @@ export function nextKeys({ values, keys }: Encrypting): SecretKeys | undefined {
   return writing === keys.writing ? undefined : { ...keys, writing, isRewritten: false };
 }
 
-/** Reports whether all Secrets are stored as the settings ask. */
+/** Reports whether all Secrets are stored as the settings ask. With a file of keys, the operator rewrites them. */
 export const areKeysSettled = (settings: Encrypting): boolean =>
-  settings.keys.isRewritten && nextKeys(settings) === undefined;
+  PROVIDER_CONFIG in settings.values || (settings.keys.isRewritten && nextKeys(settings) === undefined);
 
 /** Returns the EncryptionConfiguration of the API servers, or undefined if there is none. */
 export function encryptionConfigOf({ values, keys: { all, writing } }: Encrypting): string | undefined {
