@@ -7,14 +7,15 @@ import { META } from '../../storage/machine/rows.ts';
 
 /** The keys of Leases, API servers' addresses and Nodes, below the store's prefix. */
 const RENEWED_KEY = /^\/(?:(leases\/[^/]+|masterleases)|minions)\/[^/]+$/;
-/** The fields that a renewal changes. `time` is that of a field manager. */
-const TIMES = /"(?:renewTime|lastHeartbeatTime|time)":"\d{4}-[\d:.TZ-]+"/g;
+/** The fields that a renewal changes. API servers with the same host name take turns holding one Lease. */
+const RENEWED_FIELDS =
+  /"(?:renewTime|lastHeartbeatTime)":"[\d:.TZ-]+"|"holderIdentity":"apiserver-[\w-]+"|"managedFields":\[\{.*?\}\]/g;
 /** Enough for 5,000 nodes. The next write of a forgotten object is urgent. */
 const DIGEST_BYTES = 4 * 1024 * 1024;
 
 /** Recognizes the entries that only show that a component is alive. A restore without them loses nothing. */
 export class Renewals {
-  /** A digest of each Lease and Node without its times. */
+  /** A digest of each Lease and Node without those fields. */
   readonly #digests = new BoundedMap<string>(DIGEST_BYTES);
   readonly #prefix: string;
 
@@ -42,7 +43,7 @@ export class Renewals {
     const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1');
     // The fields of an encrypted Lease cannot be compared, and nearly all its updates are renewals.
     if (text.startsWith('k8s:enc:')) return match[1] !== undefined && version > 1;
-    const digest = hash('sha256', text.replaceAll(TIMES, ''), 'base64');
+    const digest = hash('sha256', text.replaceAll(RENEWED_FIELDS, ''), 'base64');
     const before = this.#digests.get(key);
     this.#digests.set(key, `${version} ${digest}`);
     return before === `${version - 1} ${digest}`;

@@ -2,12 +2,12 @@
 import { REQUEST_KINDS } from '../../../backup/object-store.ts';
 import { countRequests, HOUR_MS } from './requests.ts';
 
-const LOADS = { nothing: undefined, 'once a minute': 60_000, 'every second': 900 };
+const LOADS = { nothing: undefined, 'every second': 1000 };
 
 process.stdout.write('| users write | PUT | LIST | GET | DELETE | a month |\n|---|--:|--:|--:|--:|--:|\n');
 for (const [name, writeMs] of Object.entries(LOADS)) {
   const { perDay, dollarsPerMonth } = await countRequests({
-    warmUpMs: 6.5 * HOUR_MS,
+    warmUpMs: 2.5 * HOUR_MS,
     durationMs: 6 * HOUR_MS,
     writeMs,
   });

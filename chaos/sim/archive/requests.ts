@@ -32,7 +32,7 @@ export const HOUR_MS = 3_600_000;
 const SEAL_KEY = '1'.repeat(64);
 const NODES = 10;
 /** Pruning lists and deletes only what has expired since its last run, so a longer retention needs no more requests. */
-const RETENTION = { allMs: 3 * HOUR_MS, daily: 30, monthly: 12 };
+const RETENTION = { allMs: HOUR_MS, daily: 30, monthly: 12 };
 /** A drawn plan compacts the Raft log all the time, which only slows this run. */
 const LOG_LIMITS = { compactEveryEntries: 5000, walSegmentBytes: 256 * 1024, walAllocateStepBytes: 64 * 1024 };
 const PROOF_MS = 6 * HOUR_MS;
@@ -113,7 +113,7 @@ function startMasters(world: World, archive: Archive): readonly Archiver[] {
   });
 }
 
-/** Writes what kubelets, the controllers' leader and the compactor write while nothing happens. */
+/** Writes what kubelets and the compactor write while nothing happens. */
 function startNodes(world: World): void {
   const { clock, prng } = world;
   const repeat = (everyMs: number, work: (time: string) => unknown): unknown =>
@@ -123,12 +123,12 @@ function startNodes(world: World): void {
       every(clock, everyMs, run);
     });
   for (let i = 0; i < NODES; i++) {
-    repeat(10_000, (renewTime) => put(world, `leases/kube-node-lease/n${i}`, { spec: { renewTime } }));
     repeat(300_000, (lastHeartbeatTime) =>
       put(world, `minions/n${i}`, { status: { conditions: [{ lastHeartbeatTime }] } }),
     );
   }
-  repeat(2000, (renewTime) => put(world, 'leases/kube-system/controllers', { spec: { renewTime } }));
+  // One Lease stands for all: each heartbeat has a renewal, and more would only make it larger.
+  repeat(9000, (renewTime) => put(world, 'leases/kube-node-lease/n0', { spec: { renewTime } }));
   repeat(300_000, async () => {
     const revision = await put(world, 'compact_rev_key', {});
     await world.leader?.running?.client.compact({ revision: Math.max(1, revision - 100), physical: false });
