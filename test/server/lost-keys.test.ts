@@ -5,6 +5,7 @@ import { withKeys } from '../../apiserver/scheme/pending-key.ts';
 import type { KmsIo } from '../../apiserver/store/encryption/kms.ts';
 import type { Fault } from '../../apiserver/store/unreadable.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import {
   deleteObjects,
   findLosses,
@@ -12,9 +13,10 @@ import {
   withoutKms,
   withReplacement,
 } from '../../server/master/settings/encryption/losses.ts';
-import { findKeyObstacle } from '../../server/master/settings/encryption/restored.ts';
+import { findKeyObstacle, giveUpAtRestore } from '../../server/master/settings/encryption/restored.ts';
 import { findWorse, surveyObjects, valuesIn } from '../../server/master/settings/encryption/survey.ts';
 import { type Encrypting, kmsOn, transformersOf } from '../../server/master/settings/stored-secrets.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { NO_KEYS } from '../../server/master/state/settings/values.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 
@@ -136,4 +138,13 @@ test('the key that replaces a KMS encrypts, and the masters of the previous step
     assert.match(await write(kv, 'a', { settings }), /^k8s:enc:aesgcm:v1:replaces-vault:/);
     assert.deepEqual(await findLosses(between, [kv], working), []);
   }
+});
+
+test('a restore that gives up all keys names the objects, and keeps encrypting', async () => {
+  const kv = new MemoryKv();
+  const lines: string[] = [];
+  await write(kv, 'a', { settings: local });
+  const machine = machineAt({ ...nodeHost, print: (line) => void lines.push(line) }, '/absent');
+  const values = await giveUpAtRestore({ values: {}, keys: NO_KEYS }, { kv, machine, flags: {} });
+  assert.deepEqual([values, lines.at(-1)], [{ 'secrets-encryption': 'true' }, `  deleting ${keyOf('a')}`]);
 });

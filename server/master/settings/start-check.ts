@@ -137,14 +137,13 @@ export async function bootstrapSettings(
   const base = stored !== undefined && stored.version >= copy.version ? stored : withoutApplied(copy);
   const own = pick(overrides.values, guardsData);
   let values = applyChanges(withoutDetached(base.values), own);
-  if (state.record?.encrypts === true) {
-    const settings = { ...base, values };
-    if (givesUp) values = await giveUpAtRestore(settings, { kv, machine, flags: own });
-    else if (encryptionConfigOf(settings) !== (stored && encryptionConfigOf(stored))) {
-      const source = { under: valuesIn([kv]), host: machine, pki: machine.pki, flags: own, original: stored };
-      const obstacle = await findKeyObstacle(await surveyObjects(settings, source), source);
-      if (obstacle !== undefined) throw obstacle;
-    }
+  const settings = { ...base, values };
+  // If no key opened the restored record, its replacement no longer says that the objects are encrypted.
+  if (givesUp) values = await giveUpAtRestore(settings, { kv, machine, flags: own });
+  else if (state.record?.encrypts && encryptionConfigOf(settings) !== (stored && encryptionConfigOf(stored))) {
+    const source = { under: valuesIn([kv]), host: machine, pki: machine.pki, flags: own, original: stored };
+    const obstacle = await findKeyObstacle(await surveyObjects(settings, source), source);
+    if (obstacle !== undefined) throw obstacle;
   }
   // No other master has to learn the first key, so it encrypts at once.
   const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;

@@ -89,7 +89,7 @@ export async function giveUpAtRestore(
     for (const name of namesOf(loss)) machine.print(printable(`  deleting ${name}`));
     await deleteObjects(loss.objects);
   }
-  if (encryptionConfigOf(settings) === undefined && flags[SECRETS_ENCRYPTION] !== null)
+  if (losses.length > 0 && encryptionConfigOf(settings) === undefined && flags[SECRETS_ENCRYPTION] !== null)
     return { ...settings.values, [SECRETS_ENCRYPTION]: 'true' };
   return providers.reduce((values, provider) => withoutKms({ ...settings, values }, provider), settings.values);
 }
