@@ -229,7 +229,7 @@ export class KmsProvider implements ValueTransformer {
   }
 
   #failure(what: string, error: unknown): Failure {
-    const problem = `KMS plugin ${this.#settings.name} ${what}: ${messageOf(error).replace(/\. Resolution note: *$/, '')}`;
+    const problem = `KMS plugin ${this.#settings.name} ${what}: ${messageOf(error).trimEnd()}`;
     return { problem, fault: 'unavailable', untilMs: this.#io.clock.nowMs() + KMS_LIMITS.failureMs };
   }
 
