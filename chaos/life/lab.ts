@@ -36,6 +36,8 @@ export interface Lab {
 export interface Controls {
   /** Cuts all links between two groups until `Lab.heal`. */
   partition(group: readonly Place[], rest: readonly Place[]): void;
+  /** Waits until the calls that earlier faults have delayed have arrived. */
+  drain(): Promise<void>;
   setClockSkew(box: Box, skewMs: number): void;
   /** Makes an archive unreachable for good. */
   destroyArchive(url: string): void;

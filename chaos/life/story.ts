@@ -6,6 +6,7 @@ import { withTimeout } from '../../server/host/wait.ts';
 import { checkHealthy } from './checks.ts';
 import { startClients } from './clients.ts';
 import { awaitArchive } from './disasters.ts';
+import { markData } from './episodes/sides.ts';
 import { FAULTS } from './faults.ts';
 import type { Lab } from './lab.ts';
 import { Life, type Script, settle } from './life.ts';
@@ -42,6 +43,7 @@ export async function playLife(
   const life = new Life(lab, new Prng(seed ^ 0x57047));
   const stopping = new AbortController();
   await found(life, sizeOf(seed));
+  await markData(life);
   const informers = startClients(life, stopping.signal);
   const running: Promise<unknown>[] = [];
   const recuperate = async (): Promise<void> => {
@@ -51,6 +53,7 @@ export async function playLife(
     for (const box of life.masters) if (!box.isActive && box.exit === undefined) box.start();
     if (!(await withTimeout(lab.clock, 30_000, Promise.all(running).then(Boolean), () => false))) await repair(life);
     await Promise.all(running.splice(0));
+    await lab.controls?.drain();
     if (await repair(life)) await checkHealthy(life, informers);
     await noteHealthy(life);
   };

@@ -273,7 +273,7 @@ export class SimNetwork {
     const directions = [direction(from, to), direction(to, from)] as const;
     const wire = (side: 0 | 1): ConstructorParameters<typeof SimConnection>[1] => ({
       carry: (chunk, arrived) => this.#carry(link, directions[side], chunk, arrived),
-      closed: () => this.#endLater(link, side === 0 ? 1 : 0, 'the other side closed the connection'),
+      closed: () => this.#close(link, side),
     });
     const ends: [SimConnection, SimConnection] = [
       new SimConnection(address, wire(0)),
@@ -383,11 +383,22 @@ export class SimNetwork {
     this.#endLater(link, 1, reason);
   }
 
-  /** Closing is abrupt: data in flight is lost. */
-  #endLater(link: Link, side: 0 | 1, reason: string): void {
+  /** A single last chunk, such as the reason for a rejection, arrives if its way is open. A backlog is lost. */
+  #close(link: Link, side: 0 | 1): void {
+    const { queue, way, to } = link.directions[side];
+    const isOpen = !link.isOver && !link.isForgotten && !this.#cuts.has(way) && !this.#paused.has(to);
+    const last = isOpen && queue.length === 1 ? queue[0]?.chunk : undefined;
+    this.#endLater(link, side === 0 ? 1 : 0, 'the other side closed the connection', last);
+  }
+
+  /** Data in flight is lost, except for `last`. */
+  #endLater(link: Link, side: 0 | 1, reason: string, last?: Uint8Array): void {
     link.isOver = true;
     this.#links.delete(link);
-    this.#clock.after(this.#delayMs(), () => link.ends[side].end(reason));
+    this.#clock.after(this.#delayMs(), () => {
+      if (last !== undefined) link.ends[side].receive(last);
+      link.ends[side].end(reason);
+    });
   }
 
   #isCut(from: string, to: string): boolean {

@@ -1,7 +1,6 @@
 /** Sets up and checks clusters of several generations that exist at once. */
 
 import { sleep } from '../../../io/timers.ts';
-import { SECRETS_PATH } from '../clients.ts';
 import { awaitArchive } from '../disasters.ts';
 import type { Box, Controls } from '../lab.ts';
 import { callApi, type Life, runOrFail } from '../life.ts';
@@ -16,6 +15,18 @@ const SETTLE_MS = 60_000;
 const STEADY_MS = 12_000;
 /** With a larger difference between two clocks, new certificates are not yet valid. */
 const SKEW_MS = 240_000;
+
+const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
+const MARK = 'founded';
+
+/** Writes the object that every later generation must have. */
+export async function markData(life: Life): Promise<void> {
+  await callApi(life, life.prng.pick(life.hosts), {
+    method: 'POST',
+    path: CONFIG_MAPS,
+    body: { metadata: { name: MARK } },
+  });
+}
 
 /** Sometimes removes all masters but one, and returns those that are left. The others join again in the repair. */
 export async function drawOriginals(life: Life): Promise<readonly [Box, ...Box[]]> {
@@ -48,9 +59,7 @@ export async function restoreCopy(life: Life): Promise<Box> {
 
 export async function acceptsWrites(life: Life, box: Box): Promise<boolean> {
   const body = { metadata: { name: `probe-${life.nextNumber()}` } };
-  return (
-    (await callApi(life, box, { method: 'POST', path: '/api/v1/namespaces/default/configmaps', body })) !== undefined
-  );
+  return (await callApi(life, box, { method: 'POST', path: CONFIG_MAPS, body })) !== undefined;
 }
 
 export async function awaitWrites(life: Life, boxes: readonly Box[]): Promise<void> {
@@ -78,11 +87,9 @@ interface Expected {
 /** Heals the network. Checks that the right clusters run with their data, and report a conflict exactly if two do. */
 export async function checkSides(life: Life, { phase, running, stopped = [] }: Expected): Promise<void> {
   const { lab } = life;
-  const [oldest] = life.writes;
   const checkRunning = async (box: Box): Promise<string | undefined> => {
     if (!(await acceptsWrites(life, box))) return `${box.name} accepts no writes: ${box.exit?.message}`;
-    if (oldest && !(await callApi(life, box, { path: `${SECRETS_PATH}/${oldest.name}` })))
-      return `${box.name} has lost its data`;
+    if (!(await callApi(life, box, { path: `${CONFIG_MAPS}/${MARK}` }))) return `${box.name} has lost its data`;
     const status = await life.status(box);
     if (status?.unlistedMaster !== undefined) return `the status on ${box.name} describes the other cluster`;
     const reports = status?.problems.some(({ kind }) => kind === 'two-generations');

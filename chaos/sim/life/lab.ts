@@ -102,6 +102,7 @@ const createControls = (site: Site): Controls => ({
     site.disturbedMs = site.clock.nowMs();
     site.world.network.partition(group, rest);
   },
+  drain: () => site.world.clock.sleep(Math.max(0, site.delayedUntilMs + 1000 - site.clock.nowMs())),
   setClockSkew: (box, skewMs) => {
     site.note(() => `! the clock of ${box.name} is off by ${skewMs / 1000} s`);
     (box as SimBox).skewMs = skewMs;

@@ -32,6 +32,7 @@ export interface Caller {
 }
 
 const LATENCY_MS = 2;
+const LONGEST_DELAY_MS = 25_000;
 
 export class Site {
   readonly world: World;
@@ -50,6 +51,8 @@ export class Site {
   disturbsSteps = false;
   /** When a fault last hit a process or the network. */
   disturbedMs = Number.NEGATIVE_INFINITY;
+  /** When the last delayed call arrives. */
+  delayedUntilMs = 0;
   wallOffsetMs = Date.UTC(2027, 0) - Date.UTC(2024, 0);
 
   constructor(world: World) {
@@ -69,6 +72,13 @@ export class Site {
   /** Keys differ between the runs of a seed, so the trace omits what derives from them. */
   note(text: () => string): void {
     this.world.note(() => text().replace(/\b[0-9a-f]{24,}\b|(?<=sha256:)\w+|(?<=Bytes":)\d+/g, '…'));
+  }
+
+  /** Returns how long the network holds up a call. */
+  drawDelayMs(): number {
+    const delayMs = LONGEST_DELAY_MS * this.prng.unit();
+    this.delayedUntilMs = Math.max(this.delayedUntilMs, this.clock.nowMs() + delayMs);
+    return delayMs;
   }
 
   /** Returns the function that closes the port. The end of the process does that too. */

@@ -46,7 +46,7 @@ export function connectStore(site: Site, caller: Caller, options: KvClientOption
     }
     return site.exchange(caller, found, {
       timeoutMs,
-      ...(drawFault(site, method, args) && { delayMs: 25_000 * site.prng.unit() }),
+      ...(drawFault(site, method, args) && { delayMs: site.drawDelayMs() }),
       work: ({ store }) => invoke(store?.kv ?? {}, method, args),
       fail: (isTimeout) => {
         throw new StoreError(isTimeout ? 'DEADLINE_EXCEEDED' : 'TIMEOUT_CONNECTION_LOST');
