@@ -120,6 +120,15 @@ const workload: Rules<Deployment> = {
 const deleting = (old: KubeObject): Finding | false => isTerminating(old) && { effect: 'deletion-continues' };
 const container: Rules = { replaced: deleting, alone: deleting };
 
+/** Labels select a namespace's level of Pod security, and the policies and webhooks that apply to it. */
+const relabeled = (old: KubeObject, later: KubeObject): Finding | false =>
+  !sameJson(old.metadata?.labels, later.metadata?.labels) && { effect: 'access-changed', detail: 'other labels' };
+const namespace: Rules = {
+  ...container,
+  changed: relabeled,
+  replaced: (old, later) => deleting(old) || relabeled(old, later),
+};
+
 /** Controllers derive the other taints from a node's conditions. */
 const ownTaints = ({ spec: { taints = [] } }: Node): string =>
   taints
@@ -149,7 +158,8 @@ const node: Rules<Node> = {
 function restricting(...fields: readonly string[]): Rules {
   const changed = (old: KubeObject, later: KubeObject): Finding | false =>
     fields.some((field) => !sameJson(old[field], later[field])) && { effect: 'access-changed' };
-  return { created: () => ({ effect: 'access-forgotten' }), changed, replaced: changed };
+  const deleted = (): Finding => ({ effect: 'policy-returns', kubectl: DELETE });
+  return { created: () => ({ effect: 'access-forgotten' }), deleted, changed, replaced: changed };
 }
 
 const REGRANTED: Finding = { effect: 'access-returns', kubectl: DELETE };
@@ -173,7 +183,7 @@ export const RULES: ReadonlyMap<Kind, Rules> = new Map<Kind, Rules>([
   ['PersistentVolumeClaim', {}], // for `endangered.ts`
   ['VolumeAttachment', attachment],
   ['Node', node],
-  ['Namespace', container],
+  ['Namespace', namespace],
   ['CustomResourceDefinition', container],
   ['ClusterRoleBinding', granting('subjects', 'roleRef')],
   ['RoleBinding', granting('subjects', 'roleRef')],
@@ -185,6 +195,9 @@ export const RULES: ReadonlyMap<Kind, Rules> = new Map<Kind, Rules>([
   ['ValidatingAdmissionPolicy', restricting('spec')],
   ['ValidatingAdmissionPolicyBinding', restricting('spec')],
   ['ValidatingWebhookConfiguration', restricting('webhooks')],
+  ['MutatingAdmissionPolicy', restricting('spec')],
+  ['MutatingAdmissionPolicyBinding', restricting('spec')],
+  ['MutatingWebhookConfiguration', restricting('webhooks')],
   ['CronJob', cronJob],
   ['Job', job],
   ['StatefulSet', workload],

@@ -60,7 +60,7 @@ const EFFECTS = {
   'work-returns': {
     topic: 'work',
     text: 'run again, although they were stopped later',
-    advice: 'Stop them again, unless you restore to get them back',
+    advice: 'Stop them again, unless you restore to get them back. Add --cascade=orphan to a deletion to keep the Pods',
   },
   'work-forgotten': {
     topic: 'work',
@@ -96,6 +96,11 @@ const EFFECTS = {
     topic: 'access',
     text: 'grant access again, although they were deleted later',
     advice: 'Delete those that were revoked on purpose',
+  },
+  'policy-returns': {
+    topic: 'access',
+    text: 'apply again, although they were deleted later',
+    advice: 'Delete those that were removed on purpose. Do that first, because a webhook may reject the other commands',
   },
   'access-changed': {
     topic: 'access',
@@ -145,9 +150,12 @@ export const patching = (patch: object, ...flags: readonly string[]): Finding['k
 
 /** Collects findings. The first one for an object and an effect counts. */
 export class Findings {
+  /** The keys of the objects that the advised commands delete or scale down. */
+  readonly stopped = new Set<string>();
   readonly #groups = new Map<EffectId, { readonly keys: Set<string>; readonly objects: Affected[] }>();
 
   add(place: Located, { effect, detail, kubectl }: Finding): void {
+    if (kubectl?.[0] === 'delete' || kubectl?.[0] === 'scale') this.stopped.add(place.key);
     const group = this.#groups.get(effect) ?? { keys: new Set(), objects: [] };
     this.#groups.set(effect, group);
     if (group.keys.has(place.key) || group.keys.add(place.key).size > PAST_LIMITS.affectedObjects) return;

@@ -12,6 +12,12 @@ import type { Difference } from './differences.ts';
 
 type Volume = Known<PersistentVolume>;
 
+interface Search {
+  checkTime(): void;
+  /** The keys of the objects that count as deleted. */
+  readonly stopped?: ReadonlySet<string>;
+}
+
 /**
  * Returns those of some volumes that controllers reclaim if they start on the model. It follows each claim up to its
  * owners, and so reads little of a large cluster. Errors: those of the model and of `checkTime`.
@@ -19,7 +25,7 @@ type Volume = Known<PersistentVolume>;
 export async function findDoomed(
   model: Model,
   volumes: readonly Volume[],
-  { checkTime }: { checkTime(): void },
+  { checkTime, stopped }: Search,
 ): Promise<readonly Volume[]> {
   const holders = new Set<Known>();
   for (const { object } of volumes) {
@@ -35,18 +41,29 @@ export async function findDoomed(
     // The rule of a Pod would repeat that of its owner for each replica.
     const removals = isKind(holder, 'Pod') ? [] : await afterWrite(model, holder, holder.object);
     for (const { target } of removals) model.gone.add(target);
-    if (await endsByItself(model, holder)) model.gone.add(holder);
+    if (stopped?.has(holder.key) || (await endsByItself(model, holder))) model.gone.add(holder);
     for (const reference of ownersOf(holder.object)) {
       const owner = await model.find(reference, holder.namespace);
       if (owner !== undefined) holders.add(owner);
     }
   }
   for (const set of sets) for (const claim of await claimsDeletedWith(model, set)) model.gone.add(claim);
+  const stoppedSets = sets.filter(({ key }) => stopped?.has(key));
+  const templates = new Set(stoppedSets.flatMap(claimPrefixesOf));
+  for (const holder of holders)
+    if (
+      isKind(holder, 'PersistentVolumeClaim') &&
+      templates.has(`${holder.namespace}/${holder.name.replace(/\d+$/, '')}`)
+    )
+      model.gone.add(holder);
   const doomed: Volume[] = [];
   for (const volume of volumes)
     if ((await releasedVolume(model, volume, volume.object)).length > 0) doomed.push(volume);
   return doomed;
 }
+
+const claimPrefixesOf = ({ namespace, name, object }: Known<StatefulSet>): readonly string[] =>
+  (object.spec.volumeClaimTemplates ?? []).map(({ metadata }) => `${namespace}/${metadata.name}-${name}-`);
 
 const deletesClaims = ({ object }: Known<StatefulSet>): boolean =>
   Object.values(object.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete');
@@ -78,3 +95,11 @@ export function findLaterUse({ old, last, isDeleted }: Difference<PersistentVolu
 /** Reports whether a claim has later been freed from an owner, with which it would be deleted. */
 export const isFreedLater = ({ old = {}, last }: Difference): boolean =>
   ownersOf(old).some(({ uid }) => !ownersOf(last).some((owner) => owner.uid === uid));
+
+/** Reports whether a StatefulSet has later been told to retain claims that it deletes at the point. */
+export const retainsLater = ({ old, last }: Difference<StatefulSet>): boolean =>
+  (['whenDeleted', 'whenScaled'] as const).some(
+    (when) =>
+      old?.spec.persistentVolumeClaimRetentionPolicy?.[when] === 'Delete' &&
+      last.spec.persistentVolumeClaimRetentionPolicy?.[when] !== 'Delete',
+  );

@@ -1,5 +1,6 @@
 import { counted } from '../../../base/counted.ts';
 import { messageOf } from '../../../base/error-message.ts';
+import type { StatefulSet } from '../../api/apps/stateful-set.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
@@ -14,7 +15,7 @@ import { isKind, type Located } from '../objects.ts';
 import { type PastValue, valueAt } from '../span.ts';
 import { type Difference, judge, RULES, type Rules } from './differences.ts';
 import { type Effect, Findings, KEPT_LABEL, patching } from './effects.ts';
-import { findDoomed, findLaterUse, isFreedLater } from './endangered.ts';
+import { findDoomed, findLaterUse, isFreedLater, retainsLater } from './endangered.ts';
 import { type ComparedKeys, LaterState, type LaterValue } from './later-state.ts';
 import { StoredPoint, type StoredState } from './stored-point.ts';
 
@@ -61,6 +62,8 @@ class Forecaster {
   readonly #unknown: string[] = [];
   /** The reason to keep a volume, by its name. */
   readonly #reasons = new Map<string, string>();
+  /** The keys of the StatefulSets that get back a policy which deletes their claims. */
+  readonly #retaining = new Set<string>();
   readonly #unreadable = new Set<string>();
   #deadlineMs = Number.POSITIVE_INFINITY;
 
@@ -79,15 +82,14 @@ class Forecaster {
     const [definition] = this.#kinds.find(([{ kind }]) => kind === 'PersistentVolume') ?? [];
     const all = (definition ? await model.list(definition, '') : []) as readonly Known<PersistentVolume>[];
     const volumes = all.filter((volume) => isReadable(volume) && isReclaimed(volume.object));
-    const isPredicted = await this.#attempt('the deletions of claims', PAST_LIMITS.pointMs, async () => {
-      for (const { name, object } of await findDoomed(model, volumes, { checkTime: () => this.#remainingMs() })) {
-        const { namespace, name: claim } = object.spec.claimRef ?? {};
-        this.#reasons.set(name, `its claim ${namespace}/${claim} is gone or will be deleted`);
-      }
-    });
-    if (!isPredicted) for (const { name } of volumes) this.#reasons.set(name, 'its claim could not be checked');
+    await this.#findEndangered(model, volumes, { fate: 'is gone or will be deleted' });
     if (!(await this.#compareAll()))
       await this.#attempt('the unfinished work', PAST_LIMITS.pointMs, () => this.#judgeAlone());
+    // No command in the plan may destroy a disk.
+    const stopped = new Set([...this.#findings.stopped, ...this.#retaining]);
+    const others = volumes.filter(({ name }) => !this.#reasons.has(name));
+    if (stopped.size > 0)
+      await this.#findEndangered(new Model(this.#point), others, { stopped, fate: 'is deleted if its workload stops' });
 
     const hidden = all.filter((volume) => !isReadable(volume));
     for (const { key } of hidden) this.#unreadable.add(key);
@@ -101,6 +103,21 @@ class Forecaster {
       this.#unknown.push(`${counted(this.#unreadable.size, 'object')} could not be read, such as ${example}`);
     const needsPause = atRisk.length + failed.length > 0;
     return { effects: this.#findings.effects, unknown: this.#unknown, keptVolumes, needsPause };
+  }
+
+  async #findEndangered(
+    model: Model,
+    volumes: readonly Known<PersistentVolume>[],
+    { fate, ...search }: { readonly fate: string; readonly stopped?: ReadonlySet<string> },
+  ): Promise<void> {
+    const isPredicted = await this.#attempt('the deletions of claims', PAST_LIMITS.pointMs, async () => {
+      const doomed = await findDoomed(model, volumes, { ...search, checkTime: () => this.#remainingMs() });
+      for (const { name, object } of doomed) {
+        const { namespace, name: claim } = object.spec.claimRef ?? {};
+        this.#reasons.set(name, `its claim ${namespace}/${claim} ${fate}`);
+      }
+    });
+    if (!isPredicted) for (const { name } of volumes) this.#reasons.set(name, 'its claim could not be checked');
   }
 
   /** Reports whether the newest state is known. */
@@ -157,6 +174,8 @@ class Forecaster {
     const keep = (name = '', reason?: string): void => {
       if (reason !== undefined && !this.#reasons.has(name)) this.#reasons.set(name, reason);
     };
+    if (isKind(place, 'StatefulSet') && retainsLater(difference as Difference<StatefulSet>))
+      this.#retaining.add(place.key);
     if (isKind(place, 'PersistentVolume')) keep(place.name, findLaterUse(difference as Difference<PersistentVolume>));
     if (isKind(place, 'PersistentVolumeClaim') && isFreedLater(difference))
       keep((difference.last as PersistentVolumeClaim).spec.volumeName, 'its claim gets an earlier owner back');

@@ -105,7 +105,7 @@ function withReassigned(planned: Step, { place, before = {}, after = {}, current
   if (fields.length === 0) return planned;
   const names = fields.map(({ name }) => `spec.${name}`).join(', ');
   const holdsData = isKind(place, 'PersistentVolume', 'PersistentVolumeClaim');
-  const remedy = holdsData ? '' : '; to get the earlier object back, delete this one and revert again';
+  const remedy = holdsData ? '' : '; if nothing else uses the earlier value, delete this one and revert again';
   const notes = [...planned.notes, `${names} cannot be changed back${remedy}`];
   if (planned.action === 'update' || planned.action === 'blocked') return { ...planned, notes };
   return step(fields.some(({ isChosen }) => isChosen) ? 'blocked' : 'keep', ...notes);

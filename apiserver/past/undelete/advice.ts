@@ -37,16 +37,17 @@ export async function conflictAdvice(
       const isStorage = isKind(item, 'Namespace', 'PersistentVolumeClaim', 'PersistentVolume');
       const subject = isStorage ? title : 'an object';
       advice.add(`${subject} is still being deleted: ${await terminatingAdvice(query, item, current)}`);
-    } else if (isBlocked && isRoot(item)) advice.add(reuseAdvice(item));
+    } else if (isBlocked && isRoot(item)) advice.add(reuseAdvice(item, query.past.timeline));
   }
   return [...advice];
 }
 
 /** Once the present object is deleted, its deletion is the last one, so only a revision names the earlier object. */
-function reuseAdvice(item: Item): string {
+function reuseAdvice(item: Item, timeline: number | undefined): string {
   const { definition, namespace, name, revision } = item;
   const resource = resourceText(objectName(item));
-  const command = `keelson undelete ${resource}/${name}${namespace === '' ? '' : ` -n ${namespace}`} --at ${revision}`;
+  const point = `${timeline === undefined ? '' : `--timeline ${timeline} `}--at ${revision}`;
+  const command = `keelson undelete ${resource}/${name}${namespace === '' ? '' : ` -n ${namespace}`} ${point}`;
   if (!isKind(item, 'Namespace'))
     return `another ${definition.kind} is named "${name}" now. If you can do without it and all that depends on it, delete it and run ${command}`;
   return (

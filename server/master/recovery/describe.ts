@@ -120,7 +120,7 @@ function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan)
 const CONTROLLERS = {
   paused:
     'paused, unlike kubelets and outside controllers. When you have acted on this plan, run keelson controllers resume',
-  running: 'start with the master, unless you give --pause-controllers',
+  running: 'start with the master; to pause them, see docs/reference/recovery-plan.md#paused-controllers',
 } as const;
 
 /** Returns the lines of a plan. */

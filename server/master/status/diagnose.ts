@@ -85,7 +85,7 @@ function remedyForDown(member: MemberStatus, cluster: Observation): Remedy {
 
 const remedyForTimeline = (timeline: number): Remedy => ({
   actions: ['stop-other-generation', 'remove-timeline'],
-  remedy: `decide which one is the real cluster, and stop all masters of the other; only if that is the later one and its backup may be deleted, as after a trial, run keelson backup remove --timeline ${timeline}; otherwise see docs/backup/generations.md`,
+  remedy: `decide which one is the real cluster, and stop all masters of the other; only if this cluster is the real one, and the backup of the other may be deleted, run keelson backup remove --timeline ${timeline}; otherwise see docs/backup/generations.md`,
 });
 
 const remedyForSeceded = (name: string, { leader }: Observation): Remedy =>

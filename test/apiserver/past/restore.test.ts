@@ -93,6 +93,11 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a StatefulSet that shrinks', member(0, { whenScaled: 'Delete' }), 'same', 'volume-kept'],
   ['a StatefulSet that shrinks and retains', member(0, {}), 'same', ''],
   ['a terminating StatefulSet', member(1, { whenDeleted: 'Delete' }, GOING), 'same', 'volume-kept'],
+  ['a StatefulSet that later retained', member(1, { whenScaled: 'Delete' }), member(1, {}), 'volume-kept'],
+  ['advice to scale a StatefulSet', member(1, { whenScaled: 'Delete' }), member(0, { whenScaled: 'Delete' }), 'volume-kept work-returns'],
+  ['advice to scale one that retains', member(1, {}), member(0, {}), 'work-returns'],
+  ['advice to delete a StatefulSet', member(1, { whenDeleted: 'Delete' }), member(1, {}).slice(1), 'volume-kept work-returns'],
+  ['advice to delete the owner of a claim', [volume(), claim(ownedBy('Job', 'batch/v1')), row('Job')], 'unknown', 'volume-kept work-unfinished'],
   ['a volume that was retained', [volume(), claim()], [RETAINED, claim()], 'volume-kept'],
   ['a claim that was freed', [volume(), claim(ownedBy('ConfigMap')), row('ConfigMap')], [volume(), claim()], 'volume-kept'],
   ['a volume that was deleted', [volume(), claim()], [], 'volume-kept volume-returns'],
@@ -119,6 +124,9 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'access-returns'],
   ['a deleted token', [row('Secret', { type: 'bootstrap.kubernetes.io/token' })], [], 'access-returns'],
   ['a changed password', [row('Secret', { data: { a: 'YQ==' } })], [row('Secret')], 'access-changed'],
+  ['a deleted policy', [row('NetworkPolicy')], [], 'policy-returns'],
+  ['a deleted webhook', [row('MutatingWebhookConfiguration')], [], 'policy-returns'],
+  ['a restricted namespace', [row('Namespace')], [row('Namespace', {}, { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } })], 'access-changed'],
   ['a new policy', [], [row('NetworkPolicy')], 'access-forgotten'],
 ];
 
