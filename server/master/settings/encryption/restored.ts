@@ -89,7 +89,8 @@ export async function giveUpAtRestore(
     for (const name of namesOf(loss)) machine.print(printable(`  deleting ${name}`));
     await deleteObjects(loss.objects);
   }
-  if (losses.length > 0 && encryptionConfigOf(settings) === undefined && flags[SECRETS_ENCRYPTION] !== null)
+  // An interrupted attempt may have deleted all objects that showed the need for a key.
+  if (encryptionConfigOf(settings) === undefined && flags[SECRETS_ENCRYPTION] !== null)
     return { ...settings.values, [SECRETS_ENCRYPTION]: 'true' };
   return providers.reduce((values, provider) => withoutKms({ ...settings, values }, provider), settings.values);
 }
