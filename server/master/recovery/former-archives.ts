@@ -41,7 +41,7 @@ export class FormerArchives implements Reconciler {
   #used: readonly Values[];
   #former: readonly Former[];
   #triedAtMs = Number.NEGATIVE_INFINITY;
-  #lastError = '';
+  readonly #reported = new WeakSet<Former>();
 
   constructor(master: Master, { member, local }: { readonly member: Member; readonly local: LocalSettings }) {
     const { root, files } = master.machine;
@@ -114,12 +114,12 @@ export class FormerArchives implements Reconciler {
     } catch (cause) {
       const error = messageOf(cause);
       const isOver = machine.clock.wallMs() - former.leftMs > LIMITS.noteEndMs;
-      if (isOver || (former === this.#former.at(-1) && error !== this.#lastError)) {
+      if (isOver || !this.#reported.has(former)) {
         logger.warn(
           { archive, error, retries: !isOver },
           'cannot record in a former archive that the cluster has left it',
         );
-        this.#lastError = error;
+        this.#reported.add(former);
       }
       return isOver ? [] : [former];
     }
