@@ -131,7 +131,7 @@ function startNodes(world: World): void {
   repeat(9000, (renewTime) => put(world, 'leases/kube-node-lease/n0', { spec: { renewTime } }));
   repeat(300_000, async () => {
     const revision = await put(world, 'compact_rev_key', {});
-    await world.leader?.running?.client.compact({ revision: Math.max(1, revision - 100), physical: false });
+    await world.leader?.running?.client.compact({ revision: revision - 1, physical: false });
   });
 }
 
