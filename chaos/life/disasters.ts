@@ -111,9 +111,13 @@ export async function recover(life: Life, run: Life['run']): Promise<boolean> {
   const rival = life.prng.chance(0.3) ? intact.find((other) => other !== box) : undefined;
   if (rival !== undefined) await life.run(['cluster recover'], { on: rival });
   const first = await run(['cluster recover'], { on: box });
-  // Only the first plan names a point in the old revisions.
-  const point = Number(/Point: +revision (\d+)/.exec(first.output)?.[1] ?? 0);
-  const { code, message } = first.code === undefined ? await life.run(['cluster recover'], { on: box }) : first;
+  const isRepeated = first.code === undefined || life.prng.chance(0.2);
+  const { code, message, output } = isRepeated ? await life.run(['cluster recover'], { on: box }) : first;
+  const [earlier, point = 0] = [first.output, output].map((text) =>
+    Number(/Point: +revision (\d+)/.exec(text)?.[1] ?? 0),
+  );
+  if (earlier && point && earlier !== point)
+    life.lab.fail(`a repeated recovery names revision ${point}, not ${earlier}`);
   if (code !== 0) life.lab.fail(`${box.name} cannot be recovered: ${message}`);
   rival?.start();
   if (!(await startSuccessor(life, [box]))) failToStart(life, [box]);

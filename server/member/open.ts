@@ -100,7 +100,12 @@ export async function openMember(
 }
 
 function endingOf(event: MemberEvent): Ending {
-  if (event.type === 'removed') return { code: EXIT.removed, reason: 'this member was removed from its cluster' };
+  if (event.type === 'removed')
+    return {
+      code: EXIT.removed,
+      reason:
+        'this member was removed from its cluster; if nobody removed it, keep its data and see docs/backup/generations.md#a-recovery-was-a-mistake',
+    };
   if (event.type === 'forgotten')
     return { code: event.isRolledBack ? EXIT.corrupt : EXIT.failure, reason: event.reason, action: 'rebuild' };
   if (event.type === 'diskFull') return { code: EXIT.diskFull, reason: `the disk is full: ${event.reason}` };

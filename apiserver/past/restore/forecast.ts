@@ -22,6 +22,8 @@ import { StoredPoint, type StoredState } from './stored-point.ts';
 /** A history that has continued after the point. */
 export interface LaterHistory {
   readonly place: string;
+  /** Set if it began at this revision by mistake. The writes that it never received are then no changes. */
+  readonly branchRevision?: number | undefined;
   /** Adds its writes to `state`. `fault` says why some are missing. */
   read(state: LaterState, timeoutMs: number): Promise<{ readonly isComplete: boolean; readonly fault?: string }>;
 }
@@ -129,7 +131,7 @@ class Forecaster {
     for (const history of histories)
       await this.#attempt(`the changes in ${history.place}`, endMs - this.#state.clock.nowMs(), async () => {
         keys ??= await this.#readKeys();
-        await this.#compare(history, new LaterState(keys));
+        await this.#compare(history, new LaterState(keys, history.branchRevision));
       });
     return this.#unknown.length === before;
   }

@@ -29,9 +29,11 @@ const ENTRY_BYTES = 200;
 /** Collects the differences between a later history and the point, from writes in any order. */
 export class LaterState {
   readonly #resources: readonly (ComparedKeys & { readonly entries: Map<string, Entry> })[];
+  readonly #branchRevision: number | undefined;
   #sizeBytes = 0;
 
-  constructor(resources: readonly ComparedKeys[]) {
+  constructor(resources: readonly ComparedKeys[], branchRevision?: number) {
+    this.#branchRevision = branchRevision;
     this.#resources = resources.map((keys) => ({ ...keys, entries: new Map() }));
   }
 
@@ -67,9 +69,16 @@ export class LaterState {
     const { entries, revisions } = resource;
     for (const key of [...new Set([...entries.keys(), ...(isComplete ? revisions.keys() : [])])].sort()) {
       const { deletedAt = 0, putAt = 0, value } = entries.get(key) ?? {};
+      if (this.#isInherited(Math.max(deletedAt, putAt), revisions.get(key))) continue;
       const isDeleted = deletedAt >= putAt;
       if (isDeleted ? revisions.has(key) : putAt !== revisions.get(key))
         yield { key, isDeleted, last: value && { key, revision: putAt, value } };
     }
+  }
+
+  /** Reports whether the history has left a key as it was at the branch. `writtenAt` is 0 if it has no trace of it. */
+  #isInherited(writtenAt: number, atPoint = 0): boolean {
+    if (this.#branchRevision === undefined) return false;
+    return writtenAt === 0 ? atPoint > this.#branchRevision : writtenAt <= this.#branchRevision;
   }
 }

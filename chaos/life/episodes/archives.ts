@@ -1,5 +1,6 @@
 /** The archive moves, returns late after a restore, or never returns. */
 
+import { pick } from '../../../server/master/state/settings/values.ts';
 import { revokeUser } from '../credentials.ts';
 import { awaitArchive, failToStart, keepUpTo, loseCluster, startSuccessor } from '../disasters.ts';
 import { ARCHIVE } from '../lab.ts';
@@ -12,7 +13,10 @@ import { awaitWrites, blackOut, type Episode } from './sides.ts';
 export const moveArchive: Episode = async (life, controls) => {
   const { lab, prng, archiveUrl: old, archived } = life;
   // A master's own flag would override the cluster's setting.
-  for (const box of life.masters) box.archiveUrl = undefined;
+  for (const box of life.masters) {
+    box.archiveUrl = undefined;
+    box.flags = pick(box.flags, (name) => !name.startsWith('restore'));
+  }
   await blackOut(life, life.masters);
   await awaitWrites(life, life.masters);
   const isLost = prng.chance(0.3);

@@ -37,6 +37,7 @@ function createLab(site: Site): Lab {
     (_, i) => new SimBox(site, { number: i + 1, observer }),
   );
   const user = { address: 'user', process: new Process(clock), isSpared: true };
+  const cancels: (() => void)[] = [];
   const stationAt = (host: string): Station => {
     const box = boxes.find(({ address, history }) => host.startsWith(`${address}:`) && !history.isReplaced);
     return {
@@ -58,7 +59,7 @@ function createLab(site: Site): Lab {
           [address],
           boxes.map((box) => box.address).filter((other) => other !== address),
         );
-        clock.after(30_000 * prng.unit(), () => world.network.reconnect(address));
+        cancels.push(clock.after(30_000 * prng.unit(), () => world.network.reconnect(address)));
       },
       'soon cut the power of': (box) =>
         (box as SimBox).volume.disk.tripIn(
@@ -82,6 +83,7 @@ function createLab(site: Site): Lab {
     send: (access, request) => site.send(user, access, request),
     connect: (options) => connectStore(site, user, options),
     heal: ({ disturbsSteps }) => {
+      for (const cancel of cancels.splice(0)) cancel();
       world.network.heal();
       site.kms.faults.clear();
       for (const { volume } of boxes) volume.disk.heal();

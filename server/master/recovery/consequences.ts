@@ -13,7 +13,7 @@ import type { Host } from '../../host/host.ts';
 import { using, withTimeout } from '../../host/wait.ts';
 import { kmsOn, transformersOf } from '../settings/stored-secrets.ts';
 import type { History } from './evidence.ts';
-import { droppedObjects, type GenerationPlan, lostHistories, storePrefixOf } from './plan.ts';
+import { droppedObjects, type GenerationPlan, lostHistories, storedGeneration, storePrefixOf } from './plan.ts';
 import { readerOf, type StoreView } from './point.ts';
 
 /** How a history of the evidence is read again. */
@@ -35,7 +35,10 @@ export async function findConsequences(plan: GenerationPlan, sources: Sources): 
     for await (const row of store.range(range)) yield valueIn(row);
   }
   try {
-    const histories = laterHistories(plan).map((history) => readerFor(history, plan.point.revision, sources));
+    const histories = laterHistories(plan).map((history) => ({
+      ...readerFor(history, plan.point.revision, sources),
+      branchRevision: plan.source.kind === 'resume' ? storedGeneration(history.values).pointRevision : undefined,
+    }));
     const transformerOf = transformersOf(plan.settings, kmsOn(host));
     return await forecastRestore(
       { prefix: storePrefixOf(plan.settings), transformerOf, read, clock: host.clock },

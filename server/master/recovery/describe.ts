@@ -104,7 +104,7 @@ function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan)
     ({ head, timeline, movedTo }) => timeline && !movedTo && head.revision > point.revision,
   );
   if (source.kind === 'recovery' && ahead !== undefined)
-    yield `the archive is ahead of this master. Its writes stay in timeline ${ahead.timeline?.number}; to continue with them instead, run keelson server --restore latest --restore-timeline ${ahead.timeline?.number} in an empty directory`;
+    yield `the archive is ahead of this master. Its writes stay in timeline ${ahead.timeline?.number}; to continue with them instead, restore that timeline (docs/backup/recovery.md#everything-is-lost)`;
   if (source.kind === 'resume' && evidence.unchecked.length > 0)
     yield 'if the plan of another master shows another CA, the two cannot connect; repeat this command when the archive is reachable';
   if (rotation !== undefined && rotation.isComplete !== true)

@@ -146,6 +146,7 @@ function nextGeneration(
       ? resumeGeneration(own, known, io.nowMs)
       : beginGeneration([own, ...known], { ...io, formerUrls: formerUrlsIn(point.records, source.lineage) })),
     firstRevision: firstRevision(highest, io.nowMs),
+    pointRevision: point.revision,
     parentTimeline: parent?.timeline?.id ?? provenTimeline(point.records),
     relatedTimelines: relatedTimelinesOf(evidence),
   };

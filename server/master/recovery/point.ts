@@ -5,6 +5,7 @@ import type { Timeline } from '../../../backup/archive.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
 import { GENERATION } from '../generation/records.ts';
+import { isGeneration } from '../state/generation/generation.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { keysWith, RECORDS } from '../state/records.ts';
 import { fetchRecords, type Records, readPages, StoreRecord } from '../state/store.ts';
@@ -64,13 +65,16 @@ export async function viewOf(kv: KvClient): Promise<StoreView> {
   const records = await fetchRecords(kv, [POINT_REVISION, GENERATION], { serializable: true });
   const noted = POINT_REVISION.in(records);
   const interrupted = noted?.generationRevision === GENERATION.revisionIn(records) ? noted.revision : undefined;
+  // A repeated command finds a generation that has written nothing, and must report the same losses again.
+  const stored = GENERATION.revisionIn(records) === storeRevision ? GENERATION.in(records) : undefined;
+  const unused = isGeneration(stored) ? stored.pointRevision : undefined;
   const under = readerOf(kv);
   async function* range({ key, rangeEnd }: KeyRange): AsyncIterable<KeyValue> {
     if (rangeEnd !== '') return yield* under(key);
     const request = { ...EMPTY_RANGE_REQUEST, key, serializable: true };
     yield* (await kv.range(request, { timeoutMs: MASTER_LIMITS.callMs })).kvs.map(decodeKeyValue);
   }
-  return { revision: interrupted ?? (isRaised ? written : storeRevision), storeRevision, under, range };
+  return { revision: interrupted ?? unused ?? (isRaised ? written : storeRevision), storeRevision, under, range };
 }
 
 const RAISED_REVISIONS = 100_000;

@@ -88,12 +88,12 @@ const remedyForTimeline = (timeline: number): Remedy => ({
   remedy: `decide which one is the real cluster, and stop all masters of the other; only if this cluster is the real one, and the backup of the other may be deleted, run keelson backup remove --timeline ${timeline}; otherwise see docs/backup/generations.md`,
 });
 
-const remedyForSeceded = (name: string, { leader }: Observation): Remedy =>
+const remedyForSeceded = (name: string, { leader, generation }: Observation): Remedy =>
   leader === null
     ? { remedy: 'decide which one is the real cluster, and stop all members of the other (docs/backup/generations.md)' }
     : {
         actions: ['stop-other-generation'],
-        remedy: `if this is the real cluster, stop all masters of the other, and then replace ${name} like a lost one; its writes are not carried over (docs/backup/generations.md)`,
+        remedy: `if this is the real cluster, ${generation === undefined ? `stop ${name} and rebuild it` : `stop all masters of the other, and then replace ${name} like a lost one`}; its writes are not carried over (docs/backup/generations.md)`,
       };
 
 function* diagnoseStore(cluster: Observation): Iterable<Problem> {

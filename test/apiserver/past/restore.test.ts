@@ -23,10 +23,10 @@ function row(kind: string, rest: object = {}, meta: object = {}): Row {
   return { key: objectKey('/registry', definition, metadata.namespace, metadata.name), value };
 }
 
-const stateOf = (rows: readonly Row[]): StoredState => ({
+const stateOf = (rows: readonly Row[], revision = 1): StoredState => ({
   ...{ prefix: '/registry', transformerOf: unencrypted, clock: nodeClock },
   async *read({ key, rangeEnd }) {
-    for (const each of rows) if (rangeEnd ? each.key.startsWith(key) : each.key === key) yield { ...each, revision: 1 };
+    for (const each of rows) if (rangeEnd ? each.key.startsWith(key) : each.key === key) yield { ...each, revision };
   },
 });
 
@@ -144,6 +144,26 @@ for (const [name, point, later, expected] of CASES)
       );
     }
   });
+
+test('the writes that a mistaken successor never received are not its changes', async () => {
+  const point = [row('ClusterRoleBinding')];
+  const read: Afterwards['histories'][number]['read'] = async (state) => {
+    state.add({ ...row('Deployment'), revision: 2 });
+    state.add({ ...row('Node'), revision: 100 });
+    return { isComplete: true };
+  };
+  const histories = [{ place: 'timeline 2', read, branchRevision: 3 }];
+  for (const [revision, expected] of [
+    [4, ['node-forgotten']],
+    [3, ['node-forgotten', 'access-returns']],
+  ] as const) {
+    const { effects } = await forecastRestore(stateOf(point, revision), { ...ALONE, histories });
+    assert.deepEqual(
+      effects.map(({ id }) => id),
+      expected,
+    );
+  }
+});
 
 test('a forecast that cannot be made says so, and still protects the volumes', async () => {
   const state = stateOf([volume(), claim()]);

@@ -18,6 +18,8 @@ export interface Generation {
   readonly formerUrls: readonly string[];
   /** The revision at which it continued with its number. Absent until it has, and in the records of release 0.4.0. */
   readonly firstRevision?: number | undefined;
+  /** The last revision of the data with which it began. Release 0.5.0 records none. */
+  readonly pointRevision?: number | undefined;
   /** The ID of the timeline that had its data then. */
   readonly parentTimeline?: string | undefined;
   /** The IDs of the cluster's timelines in all its archives, if it had moved between some. */
