@@ -259,7 +259,7 @@ export class Archiver {
     if (this.#jobs.base.isReady && (hasGap || this.#needsBase(position))) await this.#startBase(position);
     const idleMs = this.#clock.nowMs() - this.#segmentAtMs;
     const isFull = (): boolean => this.#tail.sizeBytes > segmentBytes;
-    const pauseMs = this.#hasUrgent(position) ? segmentMs : heartbeatMs;
+    const pauseMs = this.#backlog.sinceMs(position.index) === undefined ? heartbeatMs : segmentMs;
     if (this.#canExtend(position) && (idleMs >= pauseMs || isFull())) {
       do await this.#uploadSegment(position);
       while (this.#canExtend(position) && isFull() && this.#member.isLeader && this.#member.isServing);
@@ -278,9 +278,12 @@ export class Archiver {
     // The next leader audits the chain itself.
     this.#requests.flaw = undefined;
     this.#requests.reject(notLeader());
-    const { followerMs } = this.#limits;
+    const { followerMs, segmentMs } = this.#limits;
     const known = this.#position;
-    const isCurrent = known?.isWhole === true && known.index >= this.#tail.start.index && !this.#hasUrgent(known);
+    // A look before the leader's upload would find no news, and list the archive.
+    const urgentMs = this.#backlog.sinceMs(known?.index ?? 0) ?? Number.POSITIVE_INFINITY;
+    const expectsUpload = this.#clock.nowMs() - urgentMs >= 2 * segmentMs;
+    const isCurrent = known?.isWhole === true && known.index >= this.#tail.start.index && !expectsUpload;
     const isDue = this.#witness.needsLook() || (!isCurrent && this.#clock.nowMs() >= this.#followAtMs);
     if (this.#jobs.log.error === undefined && !isDue) return;
     this.#followAtMs = this.#clock.nowMs() + followerMs;
@@ -312,10 +315,6 @@ export class Archiver {
     this.#restorable = { revision: (this.#tail.markAt(position.index) ?? this.#tail.last).revision, at: position };
     const overdueMs = this.#overdueMs(position, this.#limits.heartbeatMs);
     this.#behindSinceMs = overdueMs === 0 ? undefined : this.#clock.nowMs() - overdueMs;
-  }
-
-  #hasUrgent({ index }: Position): boolean {
-    return this.#backlog.sinceMs(index) !== undefined;
   }
 
   /** Returns the age of the oldest entry after a position. That of a renewal counts from `graceMs` later. */
