@@ -26,6 +26,13 @@ export const KEY_MUTATIONS: readonly Mutation[] = [
     find: 'accepted.length === 0',
     replace: 'true',
   }),
+  plant('seed-outlasts-repair', {
+    story: 'after the repair of its plugin, a master writes with a seed that only the wrong key decrypts',
+    procedures: ['kms-differs'],
+    file: `${FOLDER}/agreement.js`,
+    find: 'await this.#verify(own);',
+    replace: '',
+  }),
   plant('one-master-confirms-loss', {
     story: 'Secrets are given up on a master with another key, although the other masters read them',
     procedures: ['kms-differs'],

@@ -7,7 +7,7 @@ import { decodeUnconverted } from '../../apiserver/registry/stored-form.ts';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { yaml } from '../../apiserver/scheme/yaml-library.ts';
-import { TransformError } from '../../apiserver/store/encryption/transformer.ts';
+import { adviseOnKeys } from '../../apiserver/store/encryption/transformer.ts';
 import { parseObjectPath, resourcePrefix } from '../../apiserver/store/keys.ts';
 import {
   type CheckOptions,
@@ -136,7 +136,8 @@ async function* decoded(
       metaOf(object).resourceVersion = String(stored.modRevision);
       yield object;
     } catch (error) {
-      const hint = error instanceof TransformError ? ', check --encryption-provider-config' : '';
+      const advice = adviseOnKeys(error);
+      const hint = advice === undefined ? '' : `, ${advice}`;
       report(`${resource}: ${unreadableText(error)}${hint}`);
     }
   }

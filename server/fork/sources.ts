@@ -1,4 +1,4 @@
-import { TransformError } from '../../apiserver/store/encryption/transformer.ts';
+import { adviseOnKeys } from '../../apiserver/store/encryption/transformer.ts';
 import {
   type CheckOptions,
   decrypted,
@@ -128,7 +128,8 @@ async function readStore(
     if (typeof found !== 'object') continue;
     const [definition] = found;
     const plain = await decrypted(definition, value, stored).catch((error: unknown) => {
-      const hint = error instanceof TransformError ? '; check --encryption-provider-config' : '';
+      const advice = adviseOnKeys(error);
+      const hint = advice === undefined ? '' : `; ${advice}`;
       builder.skip(definition, unreadableText(error) + hint);
     });
     if (plain !== undefined) builder.add(definition, plain);

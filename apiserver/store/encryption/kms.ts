@@ -138,6 +138,12 @@ export class KmsProvider implements ValueTransformer {
     return undefined;
   }
 
+  /** Makes the next `check` create a new seed, although the key ID is the same. */
+  discardSeed(): void {
+    this.#writing = undefined;
+    this.#health = undefined;
+  }
+
   /** Follows the plugin's current key, and returns why the plugin is unhealthy, if it is. */
   async check(): Promise<string | undefined> {
     const known = this.#fresh(this.#health);

@@ -34,6 +34,12 @@ export class KeyUnavailable extends TransformError {
   }
 }
 
+/** Returns what a command that reads stored values should advise after an error, if a key is the cause. */
+export function adviseOnKeys(error: unknown): string | undefined {
+  if (!(error instanceof TransformError)) return undefined;
+  return error.fault === 'unavailable' ? 'try again when the KMS is available' : 'check --encryption-provider-config';
+}
+
 /** A transformer and the prefix of the values that it writes. */
 export interface Prefixed {
   readonly prefix: string;

@@ -64,7 +64,7 @@ export const restoreWithoutArchive: Episode = async (life, controls) => {
   if (!(await startSuccessor(life, [box]))) return failToStart(life, [box]);
   await life.pause(30_000);
   if (!isLost) return;
-  const advice = (await life.status(box))?.notChecked.map(({ reason }) => reason).join('\n');
+  const advice = (await life.status(box))?.problems.map(({ remedy }) => remedy).join('\n');
   await runOrFail(life, box, findPrinted(advice ?? '', 'backup forget'));
 };
 

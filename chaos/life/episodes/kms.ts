@@ -6,11 +6,12 @@ import { SECRETS_ENCRYPTION } from '../../../server/master/state/settings/secret
 import { pick } from '../../../server/master/state/settings/values.ts';
 import { commit, put } from '../../../server/master/state/store.ts';
 import type { ProblemKind } from '../../../server/master/status/problems.ts';
+import { SECRETS_PATH } from '../clients.ts';
 import { awaitArchive, keepUpTo, loseCluster, restore, startSuccessor } from '../disasters.ts';
 import { adoptKms, createKey, giveUp, NOTICE_MS } from '../kms.ts';
 import type { KmsServices } from '../kms-services.ts';
 import type { Box } from '../lab.ts';
-import { type Life, withStore } from '../life.ts';
+import { callApi, type Life, withStore } from '../life.ts';
 import { reinstall } from '../membership.ts';
 import { repair } from '../operator.ts';
 import { drawOriginals, type Episode } from './sides.ts';
@@ -49,6 +50,14 @@ export const divergeKms = oneOf({
     await restart([box]);
     await expectStatus(life, { kind: 'kms-differs', unready: [box] });
     if (await giveUp(life, box)) life.lab.fail('a key was given up that other masters have');
+    kms.faults.clear();
+    const name = `s${life.nextNumber()}`;
+    const request = { method: 'POST', path: SECRETS_PATH, body: { metadata: { name }, data: { value: btoa(name) } } };
+    await life.until(NOTICE_MS, async () => (await callApi(life, box, request)) !== undefined);
+    for (const reader of life.masters)
+      if (!(await callApi(life, reader, { path: `${SECRETS_PATH}/${name}` })))
+        life.lab.fail(`${reader.name} cannot read what ${box.name} has written after the repair of its plugin`);
+    life.lab.note(`== ${box.name} writes after a repair, with ${hasSameId ? 'the same' : 'another'} key ID`);
   },
   'a rotation that begins on one master': async ({ life, kms, name, box }) => {
     const [key, old = []] = [createKey(life), kms.keys.get(name)];

@@ -95,7 +95,11 @@ function findDroppedChange(plan: GenerationPlan): readonly string[] {
   const { current, change } = stored;
   if (newest.version >= change.version) return [];
   const missing = differingNames(change.values, applyChanges(plan.settings.values, plan.source.flags ?? {}));
-  const names = differingNames(change.values, current.values).filter((name) => missing.includes(name));
+  // A restore takes these only from its flags, and the change may have finished in another archive.
+  const isDetached = (name: string): boolean => plan.source.kind === 'restore' && policyOf(name) === 'detached';
+  const names = differingNames(change.values, current.values).filter(
+    (name) => missing.includes(name) && !isDetached(name),
+  );
   return names.length === 0 ? [] : [`an unfinished change of ${names.join(', ')} is dropped; repeat its command`];
 }
 

@@ -33,11 +33,11 @@ function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
     ...diagnoseChanges(cluster),
     ...diagnoseOtherStores(cluster, nowMs),
   ];
-  // A failed check is usually the consequence of another problem.
-  if (problems.length > 0) return problems;
-  return cluster.notChecked
-    .filter(({ failed }) => failed)
-    .map(({ subject, reason }) => problemOf('check-failed', `cannot check ${subject}: ${reason}`));
+  // A failed check without a remedy of its own is usually the consequence of another problem.
+  const failed = cluster.notChecked
+    .filter(({ failed, remedy }) => failed && (problems.length === 0 || remedy !== undefined))
+    .map(({ subject, reason, remedy }) => problemOf('check-failed', `cannot check ${subject}: ${reason}`, remedy));
+  return [...problems, ...failed];
 }
 
 /** Returns what an operator should know, although the cluster works. A note does not fail `--check`. */

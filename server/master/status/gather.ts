@@ -236,8 +236,10 @@ function describeRollouts(state: ClusterState): Partial<Observation> {
 const UNCHECKED_ARCHIVE: NotChecked = {
   subject: 'settings, revocations and replaced CAs from before the last recovery',
   reason:
-    'its archive was unreachable or needs another key, so withdrawn credentials may work until the masters read it; if it is gone for good, repeat those changes and run keelson backup forget',
-  failed: false,
+    'its archive was unreachable or needs another key, so withdrawn credentials may work until the masters read it',
+  failed: true,
+  remedy:
+    'make that archive reachable; only if it is gone for good, repeat those changes and run keelson backup forget',
 };
 
 async function readGenerations(kv: KvClient, call: CallOptions): Promise<Partial<Observation>> {

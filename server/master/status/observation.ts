@@ -73,6 +73,8 @@ export interface NotChecked {
   readonly reason: string;
   /** Whether the check was attempted and failed. Otherwise it is outside the command's reach. */
   readonly failed: boolean;
+  /** Replaces the usual remedy for a failed check. */
+  readonly remedy?: string;
 }
 
 /** Has either the store's status, or the reason why none of its members is reachable. */

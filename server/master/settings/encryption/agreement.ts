@@ -69,6 +69,8 @@ class Voter {
   >();
   /** Whether the plugin has ever decrypted an accepted sample for this process. */
   #hasAgreed = false;
+  /** Whether the plugin has decrypted this server's own seed since it last tried a sample. */
+  #isOwnVerified = false;
 
   constructor(plugin: KmsProvider, master: OwnMaster) {
     [this.#plugin, this.#master] = [plugin, master];
@@ -92,7 +94,9 @@ class Voter {
         break;
       }
       const question = record.question && (await this.#answer(record.question));
-      const { samples, choice } = await this.#decide(await this.#tryAll(record.samples, own), { own, masters });
+      const tried = await this.#tryAll(record.samples, own);
+      await this.#verify(own);
+      const { samples, choice } = await this.#decide(tried, { own, masters });
       if (await replace({ samples, down, question })) return choice;
     }
     throw createFailure(problem ?? 'other masters keep changing its record');
@@ -113,9 +117,20 @@ class Voter {
       const maxAgeMs = isDoubtful ? KEY_LIMITS.disputedMs : KEY_LIMITS.verdictMs;
       if (sample === undefined || last.keyId !== keyId || atMs - last.atMs >= maxAgeMs) this.#tried.delete(ciphertext);
     }
-    for (const sample of samples.filter(({ ciphertext }) => !this.#tried.has(ciphertext)))
+    for (const sample of samples.filter(({ ciphertext }) => !this.#tried.has(ciphertext))) {
+      this.#isOwnVerified = false;
       this.#tried.set(sample.ciphertext, { seed: await this.#plugin.open(wrappedOf(sample)), atMs, keyId });
+    }
     return samples.map((sample) => this.#withVerdict(sample, this.#seedOf(sample)?.seed));
+  }
+
+  /** A repaired plugin may keep its key ID. It then decrypts the samples, but not the seed from before the repair. */
+  async #verify(own: Seed): Promise<void> {
+    this.#isOwnVerified ||= (await this.#plugin.open(own.wrapped)) !== undefined;
+    if (this.#isOwnVerified) return;
+    this.#plugin.discardSeed();
+    this.#tried.clear();
+    throw createFailure('its key has changed under the same ID');
   }
 
   async #decide(

@@ -67,7 +67,7 @@ const codeOf = (loss: Loss): string => hash('sha256', JSON.stringify([loss.title
 
 const ADVICE: Readonly<Record<Loss['fault'], readonly [alternative: string, condition: string]>> = {
   unavailable: [
-    'Nothing is lost if the KMS returns. API servers that ran before the outage may still serve these objects, so try to save them with kubectl first.',
+    'Nothing is lost if the KMS returns. API servers that ran before the outage may still serve these objects, so try to save them with kubectl before you restart any master.',
     'Only if it is lost for good, and a local key should replace it,',
   ],
   'missing-key': [
