@@ -14,7 +14,7 @@ import {
   withReplacement,
 } from '../../server/master/settings/encryption/losses.ts';
 import { findKeyObstacle, giveUpAtRestore } from '../../server/master/settings/encryption/restored.ts';
-import { findWorse, surveyObjects, valuesIn } from '../../server/master/settings/encryption/survey.ts';
+import { findOmitted, findWorse, surveyObjects, valuesIn } from '../../server/master/settings/encryption/survey.ts';
 import { type Encrypting, kmsOn, transformersOf } from '../../server/master/settings/stored-secrets.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
 import { NO_KEYS } from '../../server/master/state/settings/values.ts';
@@ -120,6 +120,19 @@ test("a provider stays although this machine's plugin rejects its objects", asyn
   await write(kv, 'a', { settings: kms, keyId: 'old' });
   const source = { under: valuesIn([kv]), host: working };
   assert.equal((await findWorse(await surveyObjects(plain, source), settingsOf(PLAIN, KMS), source)).length, 1);
+});
+
+test("a master's own file stops its start only if it omits the provider", async () => {
+  const kv = new MemoryKv();
+  await write(kv, 'a', { settings: kms });
+  const own = settingsOf({ kms: { ...KMS.kms, endpoint: 'unix:///own' } });
+  for (const faulty of [machineWith([]), machineWith(['other'])]) {
+    const callKms: KmsIo['callKms'] = (to, ...call) => (to.socket === '/own' ? faulty : working).callKms(to, ...call);
+    const source = { under: valuesIn([kv]), host: { ...working, callKms } };
+    assert.equal((await findWorse(await surveyObjects(own, source), kms, source)).length, 1);
+    assert.deepEqual(await findOmitted(own, kms, source), []);
+    assert.equal((await findOmitted(plain, kms, source)).length, 1);
+  }
 });
 
 test('an object that was repaired after the list is not deleted', async () => {

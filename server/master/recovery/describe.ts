@@ -1,6 +1,7 @@
 /** Presents a plan. It shows no key and no value of a setting. */
 
 import { counted } from '../../../base/counted.ts';
+import { nameArchive, urlIn } from '../backup/naming.ts';
 import { TRUSTED } from '../state/keys/rotation.ts';
 import { REVOCATIONS } from '../state/revocations.ts';
 import { RELEASE_KEY, releaseIn } from '../state/settings/release.ts';
@@ -111,6 +112,9 @@ function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan)
     yield `the archive is ahead of this master. Its writes stay in timeline ${ahead.timeline?.number}; to continue with them instead, restore that timeline (docs/backup/recovery.md#everything-is-lost)`;
   if (source.kind === 'resume' && evidence.unchecked.length > 0)
     yield 'if the plan of another master shows another CA, the two cannot connect; repeat this command when the archive is reachable';
+  for (const { values } of known.newest.unchecked ?? [])
+    if (!evidence.asked.includes(urlIn(values)))
+      yield `an earlier recovery could not check the archive ${nameArchive(values)}, which may have later writes and revocations`;
   if (rotation !== undefined && rotation.isComplete !== true)
     yield `a rotation of the CAs is unfinished; continue it with keelson certs rotate --ca${rotation.stage === TRUSTED ? '' : ' --finish'}`;
   const isDetached = (name: string): boolean =>

@@ -24,7 +24,7 @@ import {
   withoutApplied,
 } from '../state/settings/values.ts';
 import { findKeyObstacle, giveUpAtRestore } from './encryption/restored.ts';
-import { findWorse, nameObjects, surveyObjects, valuesIn } from './encryption/survey.ts';
+import { findOmitted, nameObjects, surveyObjects, valuesIn } from './encryption/survey.ts';
 import { findHarm, type Harm } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 
@@ -64,10 +64,10 @@ export async function fetchSettings({ kv, machine, sealKey, copy, overrides }: S
     const own = { ...running, values: effectiveValues(running.values, overrides) };
     if (state?.record !== undefined && encryptionConfigOf(own) !== encryptionConfigOf(running)) {
       const source = { under: valuesIn([kv]), host: machine };
-      const lost = await findWorse(await surveyObjects(own, source), running, source);
+      const lost = await findOmitted(own, running, source);
       if (lost.length > 0)
         throw new UsageError(
-          `--${PROVIDER_CONFIG} lacks the key of ${nameObjects(lost)}; rewrite the objects before you remove a key`,
+          `--${PROVIDER_CONFIG} lacks the key of ${nameObjects(lost)}; rewrite the objects before you remove a key, or omit the flag to use the cluster's keys`,
           { isTransient: true },
         );
     }

@@ -36,6 +36,8 @@ export function* diagnoseKeys(cluster: Observation): Iterable<Problem> {
 
 const isOfMasters = ({ apiServers }: Observation): boolean => apiServers.some(({ master }) => master !== undefined);
 
+const REWRITE =
+  'restart no master yet, and rewrite the objects if kubectl still reads them (docs/security/encryption.md)';
 const IF_LOST = 'only if it is lost for good, run keelson secrets give-up, which first shows what that costs';
 const GIVE_UP_KMS = {
   actions: ['repair-kms', 'give-up'],
@@ -49,7 +51,8 @@ const GIVE_UP_DAMAGED = {
 
 function diagnoseRejection({ provider, keyId, readers, rejecters, isProposed }: RejectedKey): Problem {
   const problem = `the KMS ${provider} rejects the key ${JSON.stringify(keyId)} on ${rejecters.join(', ')}`;
-  if (readers.length === 0) return problemOf('key-missing', problem, GIVE_UP_KEY);
+  if (readers.length === 0)
+    return problemOf('key-missing', problem, { ...GIVE_UP_KEY, remedy: `${REWRITE}; otherwise ${GIVE_UP_KEY.remedy}` });
   const effect = isProposed ? ', so the masters keep writing with the previous key' : '';
   return { ...problemOf('kms-differs', `${problem}, but not on ${readers.join(', ')}${effect}`), master: rejecters[0] };
 }

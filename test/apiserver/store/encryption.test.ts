@@ -74,17 +74,17 @@ describe('keys', () => {
       assert.equal(read(configOf(...now), write(configOf(...written))), isStale));
   }
 
-  const refusals: readonly (readonly [written: string, read: string, why: string])[] = [
+  const refusals: readonly (readonly [written: string, read: string, why: string, fault?: 'damaged'])[] = [
     ['aescbc one:a', 'aescbc two:a', 'no matching key was found for the provided AES transformer'],
     ['secretbox one:a', 'secretbox two:a', 'no matching key was found for the provided Secretbox transformer'],
-    ['aesgcm one:a', 'aesgcm one:b', 'cipher: message authentication failed'],
+    ['aesgcm one:a', 'aesgcm one:b', 'cipher: message authentication failed', 'damaged'],
     ['aesgcm one:a', 'aescbc one:a', 'no matching prefix found'],
     ['aesgcm one:a', 'identity', 'no matching prefix found'],
     ['identity', 'aesgcm one:a', 'no matching prefix found'],
   ];
-  for (const [written, now, why] of refusals) {
+  for (const [written, now, why, fault = 'missing-key'] of refusals) {
     it(`${written} is not read by ${now}`, () =>
-      assert.throws(() => read(configOf(now), write(configOf(written))), new TransformError(why)));
+      assert.throws(() => read(configOf(now), write(configOf(written))), new TransformError(why, fault)));
   }
 
   it('reject truncated or modified values', () => {

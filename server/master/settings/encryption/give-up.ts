@@ -10,6 +10,7 @@ import { createFailure, UsageError } from '../../../../config/usage-error.ts';
 import { checkRollout, type RolloutIo, retryRollout, withRolloutIo } from '../../rollout/command.ts';
 import { runAudited } from '../../state/audit/queue.ts';
 import { type MasterMachine, requireRecord } from '../../state/directory.ts';
+import { readRejectedKeys } from '../../state/kms.ts';
 import { openRecord } from '../../state/settings/record.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from '../../state/settings/secret-keys.ts';
 import type { ClusterSettings, Values } from '../../state/settings/values.ts';
@@ -37,6 +38,7 @@ export const giveUp = (machine: MasterMachine, { confirm, say }: GiveUpOptions):
   withRolloutIo(machine, { what: 'cannot give up objects', say }, async (io) => {
     const settled = await readSettled(io);
     assertSameKeys(io, settled);
+    await assertPluginAgrees(io, requireRecord(machine).name);
     await withStores(settled.current, { ...io, machine }, async (stores) => {
       const cluster = { ...io, machine, settled, findLosses: () => findLosses(settled.current, stores, machine) };
       const losses = await cluster.findLosses();
@@ -62,6 +64,15 @@ function assertSameKeys(io: RolloutIo, { state, current }: Settled): void {
     throw createFailure('the masters are changing their keys; repeat this command afterwards');
 }
 
+/** What only this machine cannot decrypt is no loss. */
+async function assertPluginAgrees({ kv }: RolloutIo, name: string): Promise<void> {
+  for (const { provider, keyId, readers, rejecters } of await readRejectedKeys(kv))
+    if (rejecters.includes(name) && readers.length > 0)
+      throw createFailure(
+        `the key ${JSON.stringify(keyId)} of the KMS ${provider} works on ${readers.join(', ')}, so it is not lost; give the plugin on this machine access to it`,
+      );
+}
+
 /** The code covers the objects, so that it confirms only those that the operator has seen. */
 const codeOf = (loss: Loss): string => hash('sha256', JSON.stringify([loss.title, namesOf(loss)])).slice(0, 12);
 
@@ -77,6 +88,9 @@ const ADVICE: Readonly<Record<Loss['fault'], readonly [alternative: string, cond
   damaged: ['A backup may have earlier versions.', 'To delete these values,'],
 };
 
+const REWRITE =
+  'API servers that ran before the loss may still read these objects. Before you restart any master, try to rewrite them with the current key, as in: kubectl get secrets --all-namespaces -o json | kubectl replace -f -';
+
 const CONSEQUENCES =
   'Controllers will then delete the dependents of these objects, and the volumes of deleted claims unless their reclaim policy is Retain.';
 
@@ -86,6 +100,7 @@ function describeLoss(loss: Loss, { root, environment }: MasterMachine): string 
     `${loss.title}. Giving up costs ${counted(loss.objects.length, 'object')}.`,
     ...namesOf(loss).map((name) => `  ${name}`),
     ...(loss.objects.length > 0 ? [alternative] : []),
+    ...(loss.seed === undefined ? [] : [REWRITE]),
     ...(namesOf(loss).every((name) => /\/(?:secrets|configmaps)\//.test(name)) ? [] : [CONSEQUENCES]),
     `${condition} run ${programName(environment)} secrets give-up --confirm ${codeOf(loss)} --data-dir ${shellWord(root)}`,
   ];
@@ -107,6 +122,8 @@ async function leaveKms(loss: Loss & { readonly provider: string }, cluster: Clu
     throw new UsageError(`this master has not completed its first start; stop it, and add --${GIVE_UP_FLAG}`, {
       action: 'give-up-at-restore',
     });
+  if (loss.objects.length > 0 && settled.state.masters.some(({ report }) => report?.sources[PROVIDER_CONFIG]))
+    say('warning: after a restart, an API server no longer reads the listed objects, so save them just before it');
   checkOverrides(cluster, settled, {
     name: PROVIDER_CONFIG,
     value: withoutKms(settled.current, provider)[PROVIDER_CONFIG],

@@ -37,11 +37,15 @@ export async function findKeyObstacle(survey: Survey, restored: Restored): Promi
   const locked = unreadable.filter(lacksKey);
   const rest = locked.length > KEY_LIMITS.namedObjects ? ' (--restore with --dry-run lists all)' : '';
   const cost = locked.length === 0 ? 'no object' : nameObjects(locked) + rest;
+  const omit = PROVIDER_CONFIG in flags && outages.size > 0 ? `omit --${PROVIDER_CONFIG} and ` : '';
   const reject = (problem: string): UsageError =>
-    new UsageError(`${problem}. Giving up costs ${cost}; only if the keys are lost for good, add --${GIVE_UP_FLAG}`, {
-      isTransient: true,
-      action: 'give-up-at-restore',
-    });
+    new UsageError(
+      `${problem}. Giving up costs ${cost}; only if the keys are lost for good, ${omit}add --${GIVE_UP_FLAG}`,
+      {
+        isTransient: true,
+        action: 'give-up-at-restore',
+      },
+    );
   const [outage] = outages.values();
   if (outage !== undefined)
     return reject(`${printable(outage)}. The backup is intact: start the plugin on this machine, and try again`);

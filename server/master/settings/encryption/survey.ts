@@ -68,6 +68,20 @@ export async function findWorse(
   );
 }
 
+/**
+ * Returns the objects whose key or provider a master's `own` file omits. A plugin that fails does not count: the master
+ * must then run unready, because the others may need its vote. Errors: those of the source.
+ */
+export async function findOmitted(
+  own: Encrypting,
+  cluster: Encrypting,
+  source: ObjectSource,
+): Promise<readonly Finding[]> {
+  const survey = await surveyObjects(own, source);
+  const worse = await findWorse(survey, cluster, source);
+  return worse.filter(({ encryptedWith }) => !survey.providers.includes(kmsNameOf(encryptedWith) ?? ''));
+}
+
 /** Returns the keys of the first objects, and the number of the others. */
 export function nameObjects(objects: readonly Finding[]): string {
   const named = objects.slice(0, KEY_LIMITS.namedObjects).map(({ key }) => printable(key));
