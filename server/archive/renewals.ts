@@ -9,7 +9,7 @@ import { META } from '../../storage/machine/rows.ts';
 const RENEWED_KEY = /^\/(?:(leases\/[^/]+|masterleases)|minions)\/[^/]+$/;
 /** The fields that a renewal changes. API servers with the same host name take turns holding one Lease. */
 const RENEWED_FIELDS =
-  /"(?:renewTime|lastHeartbeatTime)":"[\d:.TZ-]+"|"holderIdentity":"apiserver-[\w-]+"|"managedFields":\[\{.*?\}\]/g;
+  /"(?:renewTime|lastHeartbeatTime)":"[\d:.TZ-]+"|"holderIdentity":"apiserver-[\w-]+"|"managedFields":\[\{.*?(?:\}\]|$)/gs;
 /** Enough for 5,000 nodes. The next write of a forgotten object is urgent. */
 const DIGEST_BYTES = 4 * 1024 * 1024;
 

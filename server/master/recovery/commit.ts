@@ -8,6 +8,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
 import { GENERATION } from '../generation/records.ts';
+import { storePrefixOf } from '../settings/stored-secrets.ts';
 import { FINGERPRINTS, fingerprintsOf } from '../state/keys/fingerprints.ts';
 import { successionOf } from '../state/keys/succession.ts';
 import { keysWith, RECORDS, type RecordName } from '../state/records.ts';
@@ -18,7 +19,7 @@ import { commit, deletionOf, put, unchangedSince } from '../state/store.ts';
 import { REGISTERED_TOKENS, TOKENS } from '../state/token.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { pauseWrites } from './pause.ts';
-import { droppedObjects, type GenerationPlan, storePrefixOf } from './plan.ts';
+import { droppedObjects, type GenerationPlan } from './plan.ts';
 import { POINT_REVISION } from './point.ts';
 
 /** A member with a quorum. */

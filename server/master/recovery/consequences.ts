@@ -11,9 +11,9 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { KeyValue } from '../../../proto/gen/etcd.ts';
 import type { Host } from '../../host/host.ts';
 import { using, withTimeout } from '../../host/wait.ts';
-import { kmsOn, transformersOf } from '../settings/stored-secrets.ts';
+import { kmsOn, storePrefixOf, transformersOf } from '../settings/stored-secrets.ts';
 import type { History } from './evidence.ts';
-import { droppedObjects, type GenerationPlan, lostHistories, storedGeneration, storePrefixOf } from './plan.ts';
+import { droppedObjects, type GenerationPlan, lostHistories, storedGeneration } from './plan.ts';
 import { readerOf, type StoreView } from './point.ts';
 
 /** How a history of the evidence is read again. */

@@ -1,8 +1,8 @@
 import type { RestoreForecast } from '../../../apiserver/past/restore/forecast.ts';
 import type { Random } from '../../../base/random.ts';
-import { storePrefix } from '../../../config/apiserver/options.ts';
 import { PROOF } from '../backup/records.ts';
 import { GENERATION } from '../generation/records.ts';
+import { storePrefixOf } from '../settings/stored-secrets.ts';
 import {
   beginGeneration,
   FIRST,
@@ -22,7 +22,7 @@ import type { Revocation } from '../state/revocations.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
 import { nextKeys } from '../state/settings/secret-keys.ts';
 import { guardsData, withoutDetached } from '../state/settings/topics.ts';
-import { applyChanges, type Changes, type ClusterSettings, pick, textIn } from '../state/settings/values.ts';
+import { applyChanges, type Changes, type ClusterSettings, pick } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
 import { type Evidence, type History, type RestoredPoint, relatedTimelinesOf } from './evidence.ts';
 import { firstRevision } from './revision.ts';
@@ -161,10 +161,6 @@ export const lostHistories = ({ point, evidence, source, generation }: Generatio
       : fromRevision <= point.revision;
     return head.revision > point.revision && !(source.kind === 'resume' && isOwn);
   });
-
-/** Returns the prefix of the Kubernetes objects in the store. */
-export const storePrefixOf = ({ values }: ClusterSettings): string =>
-  storePrefix(textIn(values, 'etcd-prefix') || '/registry');
 
 /** Returns the prefixes of the Kubernetes objects that a plan deletes. */
 export const droppedObjects = ({ replacesCas, settings }: GenerationPlan): readonly string[] =>
