@@ -150,7 +150,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
     story: 'a point from before an upgrade gets the newest settings, even if they do not fit',
     procedures: ['upgrade', 'restore'],
     file: 'server/master/recovery/settings.js',
-    find: 'const merged = take(point, newest, isTaken);',
+    find: 'const merged = take(point, newest, (name) => outlastsRestore(name, newest));',
     replace:
       'const merged = take(point, newest, (name) => name !== "kubernetes-release"); return { settings: merged, warnings };',
   }),
