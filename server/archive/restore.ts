@@ -107,13 +107,13 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
       ...(start && { plan: start }),
     },
     lines: [
-      ...(start === undefined ? [] : describePlan(start)),
       ...(target.type === 'time' ? [`The requested time is ${new Date(target.timeMs).toISOString()}.`] : []),
       `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
       ...(settings.startsMaster === true
         ? []
         : [`The store continues at revision ${revision}${isMaster ? ' or later' : ''}.`]),
       ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
+      ...(start === undefined ? [] : describePlan(start)),
       ...(snapshotFile === undefined && settings.startsMaster !== true
         ? [nextStep(member), `  keelson ${command} ...`]
         : []),

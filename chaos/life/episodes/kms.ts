@@ -41,6 +41,8 @@ export const divergeKms = oneOf({
   'an outage of one plugin': async ({ life, kms, box }) => {
     kms.faults.set(box.address, () => []);
     await restart([box]);
+    // A server reports only the objects that it has tried to read.
+    await life.until(10_000, async () => (await callApi(life, box, { path: SECRETS_PATH })) !== undefined);
     await expectStatus(life, { kind: 'kms-unavailable', unready: [box] });
     if (await giveUp(life, box)) life.lab.fail('a KMS was given up that works on other masters');
   },
