@@ -19,6 +19,7 @@ export type OperatorAction =
   | 'resume'
   | 'stop-other-generation'
   | 'remove-timeline'
+  | 'forget-archive'
   | 'rotate-certificates'
   | 'rotate-cas'
   | 'finish-rotation'

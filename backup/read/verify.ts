@@ -20,20 +20,31 @@ export interface Verified {
   readonly agreedHashes: number;
 }
 
+interface VerifyOptions {
+  readonly timeline?: number | undefined;
+  /** The result of `listArchive`, if the caller has it. */
+  readonly listings?: readonly Listing[];
+  readonly onProgress?: OnProgress | undefined;
+}
+
 /**
  * Reads every object and replays every chain. The replay must reproduce the state hash after each entry, the hashes
  * that the members agreed on, and the content of the next base. Errors: ArchiveError if the archive cannot be read.
  */
-export async function verifyArchive(
-  archive: Archive,
-  options: {
-    readonly timeline?: number | undefined;
-    /** The result of `listArchive`, if the caller has it. */
-    readonly listings?: readonly Listing[];
-    readonly onProgress?: OnProgress | undefined;
-  } = {},
-): Promise<Verified> {
-  const all = options.listings ?? (await listArchive(archive));
+export async function verifyArchive(archive: Archive, options: VerifyOptions = {}): Promise<Verified> {
+  const listed = options.listings ?? (await listArchive(archive));
+  const verified = await verifyListed(archive, listed, options);
+  if (verified.problems.length === 0) return verified;
+  // Pruning may have deleted objects meanwhile.
+  const current = await listArchive(archive);
+  const remaining = new Set(namesIn(current));
+  return namesIn(listed).every((name) => remaining.has(name)) ? verified : verifyListed(archive, current, options);
+}
+
+const namesIn = (listings: readonly Listing[]): readonly string[] =>
+  listings.flatMap(({ bases, segments, gaps }) => [...bases, ...segments, ...gaps].map(({ name }) => name));
+
+async function verifyListed(archive: Archive, all: readonly Listing[], options: VerifyOptions): Promise<Verified> {
   const listings = all.filter(({ timeline }) => (options.timeline ?? timeline.number) === timeline.number);
   if (listings.length === 0) throw new ArchiveError('OUT_OF_RANGE', `there is no timeline ${options.timeline}`);
   const objects = listings.flatMap(({ bases, segments }) => [...bases, ...segments]);

@@ -65,6 +65,8 @@ export class Life {
   archiveUrl: string;
   /** That archive may lack the points up to this revision. */
   archivedSince = 0;
+  /** Whether any archive is gone for good. */
+  hasLostArchive = false;
   /** The volumes that the operator has retained, each with a revision at which it was about to be destroyed. */
   readonly rescued: { readonly name: string; readonly revision: number; readonly epoch: number }[] = [];
   #names = 0;

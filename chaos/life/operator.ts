@@ -72,6 +72,11 @@ export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
       Promise.all(lab.boxes.filter(({ history }) => history.isReplaced).map((box) => box.powerOff())),
   },
   'remove-timeline': printed('backup remove'),
+  'forget-archive': printed('backup forget', async (life, _, line) => {
+    // The command also gives up an archive that is only late.
+    const isRead = async (): Promise<boolean> => (await life.status())?.notChecked.length === 0;
+    if (life.hasLostArchive && !(await life.until(30_000, isRead))) await life.run(line);
+  }),
   'finish-rotation': printed('certs rotate --ca --finish'),
   'rotate-cas': printed('certs rotate --ca'),
   'rotate-certificates': printed('certs rotate', (life, on, line) => life.run(line, { on })),

@@ -6,7 +6,6 @@ import { awaitArchive, failToStart, keepUpTo, loseCluster, startSuccessor } from
 import { ARCHIVE } from '../lab.ts';
 import { type Life, RETENTION, runOrFail } from '../life.ts';
 import { reinstall } from '../membership.ts';
-import { findPrinted } from '../printed.ts';
 import { awaitWrites, blackOut, type Episode } from './sides.ts';
 
 /** Moves the backup, perhaps because its bucket is lost. The runbook for a restore keeps the old URL. */
@@ -20,6 +19,7 @@ export const moveArchive: Episode = async (life, controls) => {
   await blackOut(life, life.masters);
   await awaitWrites(life, life.masters);
   const isLost = prng.chance(0.3);
+  life.hasLostArchive ||= isLost;
   if (isLost) controls.destroyArchive(old);
   const moved = useNewArchive(life);
   await runOrFail(life, prng.pick(life.hosts), ['config set', `backup-url=${moved}`]);
@@ -52,6 +52,7 @@ export const restoreWithoutArchive: Episode = async (life, controls) => {
   await makePromises(life);
   keepUpTo(life, await loseCluster(life), life.replicated);
   const isLost = prng.chance(0.4);
+  life.hasLostArchive ||= isLost;
   if (isLost) {
     controls.destroyArchive(life.archiveUrl);
     useNewArchive(life);
@@ -63,9 +64,6 @@ export const restoreWithoutArchive: Episode = async (life, controls) => {
   box.flags = { init: 'true' };
   if (!(await startSuccessor(life, [box]))) return failToStart(life, [box]);
   await life.pause(30_000);
-  if (!isLost) return;
-  const advice = (await life.status(box))?.problems.map(({ remedy }) => remedy).join('\n');
-  await runOrFail(life, box, findPrinted(advice ?? '', 'backup forget'));
 };
 
 function useNewArchive(life: Life): string {

@@ -1,7 +1,7 @@
 /** The operator runs the commands of a disaster in the wrong terminal, on a healthy cluster. */
 
 import type { Box, CommandLine } from '../lab.ts';
-import { type Life, runOrFail } from '../life.ts';
+import { type Life, recordOf, runOrFail } from '../life.ts';
 import { START_MS } from '../membership.ts';
 import { checkSides, type Episode, watchForStops } from './sides.ts';
 
@@ -20,7 +20,10 @@ export const useWrongMachine: Episode = async (life, controls) => {
   await expectRejected(life, box, [...onMasters, ...restores, ['cluster rebuild']]);
   // The operator does as the rejections say, and stops the master first.
   await box.powerOff();
-  await expectRejected(life, box, [...onMasters, ...restores]);
+  // A cluster that has continued beside a successor may replace that at any time, which must do no harm.
+  const mayResume = recordOf(box)?.lineage?.generation?.outlived.length !== 0;
+  await expectRejected(life, box, [...onMasters.slice(0, mayResume ? -1 : undefined), ...restores]);
+  if (mayResume) await life.run(['cluster resume'], { on: box });
   const { flags } = box;
   box.flags = { restore: 'latest' };
   await startOnce(life, box);

@@ -36,7 +36,9 @@ function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
   // A failed check without a remedy of its own is usually the consequence of another problem.
   const failed = cluster.notChecked
     .filter(({ failed, remedy }) => failed && (problems.length === 0 || remedy !== undefined))
-    .map(({ subject, reason, remedy }) => problemOf('check-failed', `cannot check ${subject}: ${reason}`, remedy));
+    .map(({ subject, reason, remedy, actions }) =>
+      problemOf('check-failed', `cannot check ${subject}: ${reason}`, remedy && { remedy, actions }),
+    );
   return [...problems, ...failed];
 }
 

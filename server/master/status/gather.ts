@@ -238,6 +238,7 @@ const UNCHECKED_ARCHIVE: NotChecked = {
   reason:
     'its archive was unreachable or needs another key, so withdrawn credentials may work until the masters read it',
   failed: true,
+  actions: ['forget-archive'],
   remedy:
     'make that archive reachable; only if it is gone for good, repeat those changes and run keelson backup forget',
 };

@@ -10,6 +10,7 @@ import type { Step } from '../state/adoption.ts';
 import type { Health } from '../state/cluster.ts';
 import type { RejectedKey } from '../state/kms.ts';
 import type { ReleaseState } from '../state/settings/release.ts';
+import type { Remedy } from './problems.ts';
 
 /** The observed state of a cluster. With its problems, it is the JSON of `keelson status`. */
 export interface Observation {
@@ -68,13 +69,11 @@ export interface OtherGeneration {
 }
 
 /** A subject about which nothing is known. */
-export interface NotChecked {
+export interface NotChecked extends Partial<Remedy> {
   readonly subject: string;
   readonly reason: string;
   /** Whether the check was attempted and failed. Otherwise it is outside the command's reach. */
   readonly failed: boolean;
-  /** Replaces the usual remedy for a failed check. */
-  readonly remedy?: string;
 }
 
 /** Has either the store's status, or the reason why none of its members is reachable. */
