@@ -238,12 +238,14 @@ test('a restore avoids a damaged base, and pruning keeps an intact base for ever
   assert.equal(await latest(store), 'a=4');
 
   assert.deepEqual(await planPruning(archive, { allMs: 3_600_000, daily: 0, monthly: 0 }, { nowMs: Date.now() }), []);
+  const outdated = await listArchive(archive);
   for (const pruning of await planPruning(archive, { allMs: 0, daily: 0, monthly: 0 }, { nowMs: Date.now() }))
     await prune(archive, pruning);
   const ranges = (await listArchive(archive)).flatMap(chainsOf).map(({ start, end }) => [start.revision, end.revision]);
   assert.deepEqual(ranges, [[4, 5]]);
   assert.equal(await latest(store), 'a=4');
-  for (const problem of (await verifyArchive(archive)).problems) assert.match(problem, /\/base\/.*-5 is truncated/);
+  for (const problem of (await verifyArchive(archive, { listings: outdated })).problems)
+    assert.match(problem, /\/base\/.*-5 is truncated/);
 });
 
 test('an idle master uploads within the time for which a restore watches', async (t) => {
