@@ -332,6 +332,8 @@ export class Archiver {
   #needsBase({ isWhole, base, logBytes, segmentCount, timeMs }: Position): boolean {
     const { leastLogBytes, requestBytes, quietSegments, quietMs } = this.#limits;
     if (base === undefined || !isWhole || this.#requests.isPending) return true;
+    // Only a success ends the report of a failure, even if its request is gone.
+    if (this.#jobs.base.error !== undefined) return true;
     if (base.sizeBytes < leastLogBytes && segmentCount >= quietSegments && timeMs - base.timeMs >= quietMs) return true;
     return logBytes + segmentCount * requestBytes > Math.max(leastLogBytes, base.sizeBytes);
   }

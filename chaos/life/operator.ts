@@ -115,6 +115,7 @@ export async function repair(life: Life): Promise<Status | undefined> {
     // An exit of a part, and another cluster's write to the archive, count for ten minutes.
     if (status?.problems.some(({ kind }) => kind === 'part-restarting' || kind === 'backup-failing'))
       await lab.skip(STATUS_LIMITS.recentExitSeconds * 1000);
+    if (status !== undefined) await removeStrayTimeline(life, status);
     for (const key of seen.keys()) if (!advice.some((each) => each.key === key)) seen.delete(key);
     // A slow remedy must not keep the others from being tried.
     const attemptsOf = ({ key }: Advised): number => seen.get(key)?.attempts ?? 0;
@@ -128,6 +129,12 @@ export async function repair(life: Life): Promise<Status | undefined> {
     }
   }
   return void lab.fail(`there is no way out: ${advice.map(({ text }) => text).join(' | ') || 'nothing is advised'}`);
+}
+
+/** Old masters with earlier disks may begin a timeline before they stop. It has no generation that the status names. */
+async function removeStrayTimeline(life: Life, { problems, backup }: Status): Promise<void> {
+  const isAdvised = problems.length > 0 && problems.every(({ remedy }) => remedy.includes('delete that timeline'));
+  if (isAdvised && backup !== undefined) await life.run(['backup remove', `--timeline=${backup.timeline + 1}`]);
 }
 
 interface Advised {

@@ -207,7 +207,7 @@ export function* diagnoseBackup({
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find the timeline of a copy, run keelson backup list. An earlier cluster counts for ten minutes after its last write',
+        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find a later timeline of a copy or of replaced masters, run keelson backup list, and delete that timeline (docs/reference/archive.md#timelines). An earlier cluster counts for ten minutes after its last write',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)
