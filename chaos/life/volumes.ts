@@ -1,4 +1,4 @@
-/** Volumes whose disks a provisioner outside the cluster destroys, as their objects tell it to. */
+/** Volumes whose disks a provisioner outside the cluster destroys according to their reclaim policy. */
 
 import type { PersistentVolume } from '../../apiserver/api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../apiserver/api/core/persistent-volume-claim.ts';

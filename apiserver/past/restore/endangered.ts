@@ -96,7 +96,7 @@ export function findLaterUse({ old, last, isDeleted }: Difference<PersistentVolu
 export const isFreedLater = ({ old = {}, last }: Difference): boolean =>
   ownersOf(old).some(({ uid }) => !ownersOf(last).some((owner) => owner.uid === uid));
 
-/** Reports whether a StatefulSet has later been told to retain claims that it deletes at the point. */
+/** Reports whether a StatefulSet later retains claims that it deletes at the point. */
 export const retainsLater = ({ old, last }: Difference<StatefulSet>): boolean =>
   (['whenDeleted', 'whenScaled'] as const).some(
     (when) =>

@@ -43,7 +43,7 @@ export const returnOldMasters: Episode = async (life, controls) => {
   await awaitWrites(life, [successor]);
   if (hasArchive) await awaitArchive(life).then(() => sleep(lab.clock, GENERATION_LIMITS.readArchiveMs));
 
-  // Only the archive can tell a clone at another address.
+  // A clone at another address learns of the successor only from the archive.
   const isClone = originals.length === 1 && hasArchive && prng.chance(0.4);
   const returning = isClone ? [...life.wanted].filter((box) => box !== originals[0]).slice(0, 1) : originals;
   const old = returning.filter((box) => box !== successor);
