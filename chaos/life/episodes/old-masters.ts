@@ -66,10 +66,13 @@ export const returnOldMasters: Episode = async (life, controls) => {
   const isLate = !isClone && prng.chance(0.15);
   await (isLate ? sleep(lab.clock, 1.2 * GENERATION_LIMITS.probationMs) : life.pause(40_000));
   const continuing = isLate ? await findWritable(life, old) : [];
+  // Without the archive, only a quorum can receive the successor's notice, so a late minority never gets it.
+  const mayWait = hasArchive ? 0 : Math.floor(originals.length / 2);
   if (continuing.length > 0)
     await checkSides(life, { phase: 'after a late return', running: [continuing, [successor]] });
-  else await checkStopped(life, controls, { old, successor });
-  if (!isRecovery && !isClone && !isLate && prng.chance(0.5)) await overrule(life, { old, successor });
+  else await checkStopped(life, controls, { old, successor, mayWait });
+  if (!isRecovery && !isClone && !isLate && old.every(({ exit }) => exit) && prng.chance(0.5))
+    await overrule(life, { old, successor });
   controls.setClockSkew(successor, 0);
   if (!isRecovery && life.wanted.has(successor)) await retire(life, { old, successor });
 };
@@ -88,11 +91,16 @@ async function findWritable(life: Life, boxes: readonly Box[]): Promise<readonly
 }
 
 /** The old masters stop, and stay down even when nothing reminds them of the successor. */
-async function checkStopped(life: Life, controls: Controls, { old, successor }: Sides): Promise<void> {
-  await checkSides(life, { phase: 'after the return', running: [[successor]], stopped: old });
+async function checkStopped(
+  life: Life,
+  controls: Controls,
+  { old, successor, mayWait }: Sides & { readonly mayWait: number },
+): Promise<void> {
+  await checkSides(life, { phase: 'after the return', running: [[successor]], stopped: old, mayWait });
+  const exited = old.filter(({ exit }) => exit !== undefined);
   await Promise.all(old.map((box) => box.powerOff()));
   controls.partition(old, [successor, ARCHIVE]);
-  await expectNoStart(life, controls, old);
+  await expectNoStart(life, controls, exited);
   life.lab.heal({ disturbsSteps: false });
 }
 

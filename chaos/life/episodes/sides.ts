@@ -81,11 +81,14 @@ interface Expected {
   readonly phase: string;
   /** The masters of each cluster that must accept writes. */
   readonly running: readonly (readonly Box[])[];
+  /** The masters that must accept no writes, and must exit. */
   readonly stopped?: readonly Box[];
+  /** How many of those may keep waiting for a quorum instead of exiting. */
+  readonly mayWait?: number;
 }
 
 /** Heals the network. Checks that the right clusters run with their data, and report a conflict exactly if two do. */
-export async function checkSides(life: Life, { phase, running, stopped = [] }: Expected): Promise<void> {
+export async function checkSides(life: Life, { phase, running, stopped = [], mayWait = 0 }: Expected): Promise<void> {
   const { lab } = life;
   const checkRunning = async (box: Box): Promise<string | undefined> => {
     if (!(await acceptsWrites(life, box))) return `${box.name} accepts no writes: ${box.exit?.message}`;
@@ -95,8 +98,11 @@ export async function checkSides(life: Life, { phase, running, stopped = [] }: E
     const reports = status?.problems.some(({ kind }) => kind === 'two-generations');
     return reports === running.length > 1 ? undefined : `${box.name} reports ${reports ? 'a' : 'no'} conflict`;
   };
+  const mustExit = (): boolean => stopped.filter(({ exit }) => exit === undefined).length > mayWait;
   const checkStopped = async (box: Box): Promise<string | undefined> =>
-    box.exit === undefined || (await acceptsWrites(life, box)) ? `${box.name} runs beside its successor` : undefined;
+    (box.exit === undefined && mustExit()) || (await acceptsWrites(life, box))
+      ? `${box.name} runs beside its successor`
+      : undefined;
   lab.heal({ disturbsSteps: false });
   lab.note(`== ${phase}`);
   let fault: string | undefined;
