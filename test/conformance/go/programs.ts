@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { BUILD_TIMEOUT_MS } from '../../kit/build-cache.ts';
+import { output, run } from '../../kit/process.ts';
+
+const ROOT = join(import.meta.dirname, '../../../..');
+const built = new Map<string, Promise<string>>();
+
+/** Builds the Go program in a folder beside this file, and returns its path. */
+export function goProgram(name: string): Promise<string> {
+  const program = built.get(name) ?? build(name);
+  built.set(name, program);
+  return program;
+}
+
+/** Returns the responses of a program that uses `jsonlines.Serve`, in the order of the requests. */
+export async function askGo<Response>(name: string, requests: readonly unknown[]): Promise<Response[]> {
+  const input = requests.map((request) => `${JSON.stringify(request)}\n`).join('');
+  const text = await output(run(await goProgram(name), [], { input, timeoutMs: BUILD_TIMEOUT_MS }));
+  const lines = text.split('\n').slice(0, -1);
+  assert.equal(lines.length, requests.length);
+  return lines.map((line) => JSON.parse(line));
+}
+
+async function build(name: string): Promise<string> {
+  const path = join(ROOT, '.cache/go', name);
+  const args = [join(ROOT, 'test/conformance/go/go.sh'), 'build', '-o', path, `./${name}`];
+  await output(run('bash', args, { timeoutMs: BUILD_TIMEOUT_MS }));
+  return path;
+}
