@@ -191,8 +191,8 @@ export interface ClusterUser {
 }
 
 export interface ClusterOptions {
-  /** The Kubernetes release whose API is served, from `'1.34'` to `'1.37'`. Default: `'1.36'`. */
-  readonly emulatedVersion?: '1.34' | '1.35' | '1.36' | '1.37' | (string & {});
+  /** The Kubernetes release whose API is served, from `'1.34'` to `'1.38'`. Default: `'1.36'`. */
+  readonly emulatedVersion?: '1.34' | '1.35' | '1.36' | '1.37' | '1.38' | (string & {});
   /** Number of store members, each with an API server: 1, 3, 5 … Default: 1. */
   readonly members?: number;
   /** Number of simulated nodes, from 0 to 10,000. Their Pods change status, but no containers run. Default: 1. */

@@ -24,15 +24,15 @@ test('the table of gates is well formed', () => {
 });
 
 for (const [release, gates, error] of [
-  ['1.34', 'ConstrainedImpersonation=false', /1.34 does not have this gate; it exists in 1.35, 1.36, 1.37$/],
+  ['1.34', 'ConstrainedImpersonation=false', /1.34 does not have this gate; it exists in 1.35, 1.36, 1.37, 1.38$/],
   ['1.37', 'SidecarContainers=true', /1.37 does not have this gate; it exists in 1.34, 1.35, 1.36$/],
   ['1.37', 'HostnameOverride=false', /1.37 has locked this gate to true/],
   ['1.35', 'MutatingAdmissionPolicy=true', /only the stable version .* --emulated-version 1.36$/],
   ['1.36', 'ClusterTrustBundleProjection=true', /depends on ClusterTrustBundle/],
   ['1.35', 'RestartAllContainersOnContainerExits=true', /also set NodeDeclaredFeatures=true/],
   ['1.37', 'InOrderInformers=false', /locked/],
-  ['1.33', '', /"1.33" .*1.34, 1.35, 1.36 or 1.37/],
-  ['etcd=1.35', '', /1.34, 1.35, 1.36 or 1.37/],
+  ['1.33', '', /"1.33" .*1.34, 1.35, 1.36, 1.37 or 1.38/],
+  ['etcd=1.35', '', /1.34, 1.35, 1.36, 1.37 or 1.38/],
 ] as const)
   test(`${release} rejects ${gates}`, () => assert.throws(() => featuresWith(release, gates), error));
 

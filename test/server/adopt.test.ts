@@ -159,7 +159,7 @@ const CASES: readonly (readonly [name: string, change: () => void, findings: Reg
   ['another signer', () => placeManager('--cluster-signing-cert-file=/certs/apiserver.crt'), /not the cluster's CA$/],
   ['a variable in a flag', () => placeApiServer('--external-hostname=$(POD_IP)'), /^blocker: .*refers to a variable/],
   ['an old release', () => placeApiServer('', 'v1.32.9'), /^blocker: this is 1\.32/],
-  ['a newer release', () => placeApiServer('', 'v1.38.0'), /^blocker: this is 1\.38/],
+  ['a newer release', () => placeApiServer('', 'v1.99.0'), /^blocker: this is 1\.99/],
   ['an unknown release', () => placeApiServer('', 'latest'), /^difference: .*names no release/],
   ['an external CA', () => rmSync(join(folder.path, 'pki/ca.key')), /^blocker: masters issue their own/],
   ['a wrong key', () => write('pki/ca.key', pki.admin.keyPem), /^blocker: .*is not the certificate's/],

@@ -138,7 +138,7 @@ test("it has the source's release and ranges, or the nearest", async () => {
     [[node('v1.34.1-eks-1')], 'release', '1.34'],
     [[node('v1.34.1'), kubeadm], 'release', '1.35'],
     [[node('v1.29.0')], 'release', '1.34'],
-    [[node('v1.99.0')], 'release', '1.37'],
+    [[node('v1.99.0')], 'release', '1.38'],
     [[api('10.96.0.1'), cidr], 'serviceRanges', '10.96.0.0/16'],
     [[api('10.96.0.1')], 'serviceRanges', '10.96.0.0/12'],
     [[api('10.43.0.1', 'fd00::1')], 'serviceRanges', '10.43.0.0/16,fd00::/108'],
