@@ -15,6 +15,7 @@ import {
   DURATION,
   DYN,
   FREE,
+  fieldOf,
   INT,
   listOf,
   mapOf,
@@ -168,7 +169,7 @@ class Checker {
     if (type.kind === 'map') return type.value ?? DYN;
     if (type.kind !== 'object') return this.#wrong(at, `type '${typeText(type)}' does not support field selection`);
     if (type.fields === undefined) return DYN;
-    return type.fields.get(field)?.type ?? this.#wrong(at, `undefined field '${field}'`);
+    return fieldOf(type, field)?.type ?? this.#wrong(at, `undefined field '${field}'`);
   }
 
   #logic(node: Node & { kind: 'and' | 'or' }): Type {
@@ -246,7 +247,7 @@ class Checker {
     if (type === undefined) return this.#wrong(node.at, undeclared(node.type));
     for (const [i, { name, at }] of node.fields.entries()) {
       if (type.fields === undefined) continue;
-      const field = type.fields.get(name);
+      const field = fieldOf(type, name);
       const value = found[i] ?? DYN;
       if (field === undefined) this.#wrong(at, `undefined field '${name}'`);
       else if (!accepts(field.type, value, new Map())) {

@@ -1,7 +1,19 @@
 import { isAmong } from '../scheme/lists.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { CEL_LIMITS } from './limits.ts';
-import { BOOL, BYTES, DOUBLE, DURATION, DYN, type Field, INT, STRING, TIMESTAMP, type Type } from './types.ts';
+import {
+  BOOL,
+  BYTES,
+  DOUBLE,
+  DURATION,
+  DYN,
+  type Field,
+  INT,
+  RESERVED_WORDS,
+  STRING,
+  TIMESTAMP,
+  type Type,
+} from './types.ts';
 
 /**
  * Returns the type of the data that a schema describes, or undefined if its shape is unknown and expressions cannot
@@ -142,11 +154,6 @@ function textSize({ maxLength, enum: values, intOrString }: Schema): number {
   return Math.max(0, ...values.map((value) => (typeof value === 'string' ? Buffer.byteLength(value) : 0)));
 }
 
-const WORDS = new Set(
-  'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
-    ' ',
-  ),
-);
 const ESCAPES: Readonly<Record<string, string>> = {
   __: '__underscores__',
   '.': '__dot__',
@@ -159,7 +166,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
  * pkg/cel/escaping.go.
  */
 export function escapedName(name: string): string | undefined {
-  if (WORDS.has(name)) return `__${name}__`;
+  if (RESERVED_WORDS.has(name)) return `__${name}__`;
   if (!/^[A-Za-z_./-][A-Za-z0-9_./-]*$/.test(name)) return undefined;
   return name.replace(/__|[./-]/g, (part) => ESCAPES[part] ?? part);
 }

@@ -41,6 +41,17 @@ export interface Field {
   readonly type: Type;
 }
 
+/** Words that a property's name escapes as `__word__`. Source: apiserver pkg/cel/escaping.go. */
+export const RESERVED_WORDS: ReadonlySet<string> = new Set(
+  'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
+    ' ',
+  ),
+);
+
+/** Returns a field of an object type. A reserved word names its field with or without escaping. */
+export const fieldOf = ({ fields }: Type, name: string): Field | undefined =>
+  fields?.get(name) ?? (RESERVED_WORDS.has(name) ? fields?.get(`__${name}__`) : undefined);
+
 const simple = (kind: Type['kind']): Type => ({ kind });
 export const BOOL: Type = simple('bool');
 export const INT: Type = simple('int');

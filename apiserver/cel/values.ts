@@ -2,7 +2,7 @@ import { type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { countWork } from '../scheme/work.ts';
 import { EvaluationError } from './errors.ts';
 import { Duration, parseDuration, parseTimestamp, Timestamp } from './times.ts';
-import { DYN, type Type } from './types.ts';
+import { DYN, fieldOf, type Type } from './types.ts';
 
 /**
  * The values of expressions. Whole numbers are bigints, doubles are numbers; data of objects is only converted when an
@@ -172,7 +172,7 @@ export class Data implements Dictionary {
   }
   get(key: Value): Value | undefined {
     if (typeof key !== 'string') return undefined;
-    const field = this.#type.fields?.get(key);
+    const field = fieldOf(this.#type, key);
     if (this.#type.fields !== undefined && field === undefined) return undefined;
     const name = field?.name ?? key;
     const found = Object.hasOwn(this.json, name) ? this.json[name] : undefined;
