@@ -1,5 +1,6 @@
 import { Entry } from '../cache/entry.ts';
 import type { CachedObject } from '../cache/types.ts';
+import { ApiError } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { metaOf } from '../registry/object-meta.ts';
 import { servedForm, storedApiVersion } from '../registry/stored-form.ts';
@@ -13,8 +14,13 @@ import type { Reply } from './reply.ts';
 import { layoutOf, type ResourceCall } from './resource-call.ts';
 import { includeObjectOf } from './table.ts';
 
-/** Returns a response with one decoded object, in the negotiated form. */
+/**
+ * Returns a successful response with one decoded object, in the negotiated form. Errors: ApiError if the object is a
+ * failed Status, because clients judge by the HTTP status. Source: endpoints/handlers/finisher.
+ */
 export function objectReply(call: ResourceCall, status: number, object: KubeObject, output: OutputForm): Reply {
+  if (object.kind === 'Status' && object.apiVersion === 'v1' && object['status'] !== 'Success')
+    throw new ApiError(Number(object['code'] ?? 500), '', String(object['message'] ?? ''));
   const layout = layoutOf(call, output);
   if (output.as === undefined) return documentReply(status, servedForm(object), layout);
   const form = formFor(unconverted(call.definition), output, includeObjectOf(call.context.query), call.deps);

@@ -73,7 +73,7 @@ async function evict(pod: Pod, deletion: Deletion, cluster: Cluster, attempt = 1
     return evict((await cluster.read(PODS, namespace, name)) as Pod, deletion, cluster, attempt + 1);
   }
   const budgets = await budgetsOf(pod, cluster);
-  if (budgets.length > 1) return SEVERAL_BUDGETS;
+  if (budgets.length > 1) throw new ApiError(500, '', SEVERAL_BUDGETS);
   const [budget] = budgets;
   const isFree = budget === undefined || mayGoUnready(pod, budget);
   if (!isFree) await takeFrom(budget, pod, deletion, cluster);
@@ -91,14 +91,8 @@ async function evict(pod: Pod, deletion: Deletion, cluster: Cluster, attempt = 1
 const isConflict = (error: unknown): boolean => error instanceof ApiError && error.reason === 'Conflict';
 
 const SUCCESS: KubeObject = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
-const SEVERAL_BUDGETS: KubeObject = {
-  kind: 'Status',
-  apiVersion: 'v1',
-  metadata: {},
-  status: 'Failure',
-  message: 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.',
-  code: 500,
-};
+const SEVERAL_BUDGETS =
+  'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
 
 /**
  * Records the reason for the eviction on the Pod, and deletes it. `isHeld`: delete only the version that was checked.
