@@ -69,7 +69,11 @@ it('Endpoints and EndpointSlices record the change that triggered them', async (
     });
     await settled(0, metadata.creationTimestamp);
     const containers = [{ name: 'main', image: 'x' }];
-    await cluster.create(`${core}/pods`, { metadata: { name: 'a', labels: { app: 'web' } }, spec: { containers } });
+    await cluster.create('/api/v1/nodes', { metadata: { name: 'idle' } });
+    await cluster.create(`${core}/pods`, {
+      metadata: { name: 'a', labels: { app: 'web' } },
+      spec: { nodeName: 'idle', containers },
+    });
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: '2030-01-01T02:00:05+02:00' }];
     const status = { phase: 'Running', podIP: '10.1.2.3', podIPs: [{ ip: '10.1.2.3' }], conditions };
     await cluster.patch(`${core}/pods/a/status`, { status });

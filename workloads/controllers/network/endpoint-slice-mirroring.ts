@@ -15,12 +15,10 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { isLeavingNamespace, unless } from '../../../apiserver/controller-api/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { keyOf, related } from '../../../apiserver/controller-api/watches.ts';
-import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
-import type { Json } from '../../../apiserver/scheme/json.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { controllerReference } from '../claim.ts';
 import { selectedBy } from '../selection.ts';
-import { MANAGED_BY, SERVICE } from './endpoint-slices.ts';
+import { MANAGED_BY, portsKey, SERVICE } from './endpoint-slices.ts';
 import { repackSubsets } from './repack-subsets.ts';
 import { TRIGGER_TIME } from './trigger-times.ts';
 
@@ -82,8 +80,7 @@ async function mirror(tools: Tools, endpoints: Endpoints, slices: readonly Endpo
     ownerReferences: [controllerReference(endpointsShape, endpoints)],
   };
   const contents = contentsOf(tools, endpoints);
-  const idOf = ({ addressType, ports }: Content | EndpointSlice): string =>
-    sortedJson([addressType, ports ?? []] as Json);
+  const idOf = ({ addressType, ports }: Content | EndpointSlice): string => portsKey(addressType, ports);
   const byPorts = groupBy(slices, idOf);
   const exact = contents.map((content) => byPorts.get(idOf(content))?.shift());
   const left = groupBy([...byPorts.values()].flat(), ({ addressType }) => addressType);

@@ -9,10 +9,13 @@ import {
 } from '../../../apiserver/api/discovery/endpoint-slice.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { each, related } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, each, type Key, type Watch } from '../../../apiserver/controller-api/watches.ts';
+import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
+import type { Json } from '../../../apiserver/scheme/json.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
-import { controllerReference } from '../claim.ts';
-import { isReady } from '../core/pod-state.ts';
+import { controllerReference, isControlledBy } from '../claim.ts';
+import { byNode, isReady } from '../core/pod-state.ts';
+import { selectedBy } from '../selection.ts';
 import {
   groupByPorts,
   HEADLESS,
@@ -25,6 +28,7 @@ import {
   referenceTo,
   seemsIncomplete,
   selectedPods,
+  servicesOf,
 } from './service-pods.ts';
 import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
 import { addZoneHints, hasTopologyMode, zoneChanges } from './zone-hints.ts';
@@ -54,9 +58,10 @@ export function endpointSliceController(): ControllerRecord {
       each(serviceShape),
       podsOfServices,
       zoneChanges,
-      related(sliceShape, ({ metadata }, _, { before }) => {
+      newNodes,
+      changesOf(sliceShape, ({ metadata }) => {
         const name = metadata.labels?.[MANAGED_BY] === MANAGER ? metadata.labels[SERVICE] : undefined;
-        return name === undefined || before === undefined ? [] : [{ namespace: metadata.namespace ?? '', name }];
+        return name === undefined ? [] : [{ namespace: metadata.namespace ?? '', name }];
       }),
     ],
     begin: () => triggers.forgetAll(),
@@ -67,36 +72,72 @@ export function endpointSliceController(): ControllerRecord {
       const service = tools.get(serviceShape, key.namespace, key.name);
       if (service === undefined) triggers.forget(key);
       // A deleted Service's slices are garbage collected.
-      if (service === undefined || !isManaged(service) || service.metadata.deletionTimestamp) return;
-      const labels = {
-        ...labelsOf(service, [HEADLESS, SERVICE, MANAGED_BY]),
-        ...(isHeadless(service) ? { [HEADLESS]: '' } : {}),
-        [SERVICE]: key.name,
-        [MANAGED_BY]: MANAGER,
-      };
-      const own = tools
-        .controlledBy(sliceShape, service)
-        .filter(({ metadata }) => metadata.labels?.[MANAGED_BY] === MANAGER);
-      const left = new Set(own);
+      if (service === undefined || !isManaged(service)) return;
+      const slices = slicesOf(tools, key);
       const pods = selectedPods(tools, service);
-      const triggerTime = triggers.next(service, pods);
-      const groups = groupsOf(tools, service, reachablePods(pods, { terminating: true }));
-      if (hasTopologyMode(service))
-        for (const [family, some] of groupBy(groups, (group) => group.family)) {
-          const endpoints = some.flatMap((group) => [...group.endpoints.values()]);
-          addZoneHints(tools, service, { family, endpoints, slices: own });
-        }
-      for (const group of groups) {
-        const slices = own.filter(
-          (slice) => slice.addressType === group.family && same(slice.ports ?? [], group.ports),
-        );
-        for (const slice of slices) left.delete(slice);
-        await fill(tools, service, { group, slices, labels, triggerTime });
-      }
-      for (const slice of left) await tools.remove(sliceShape, slice);
+      const own = slices.filter((slice) => isControlledBy(slice, service));
+      await publish(tools, service, { pods, own, triggerTime: triggers.next(service, pods) });
+      // The Service's deletion may be orphaning its slices.
+      if (service.metadata.deletionTimestamp) return;
+      // Others, such as restored ones, are replaced and not adopted: the garbage collector may be about to delete them.
+      for (const slice of slices) if (!isControlledBy(slice, service)) await tools.remove(sliceShape, slice);
     },
   });
 }
+
+/** A Node that registers after its Pods were bound to it wakes their Services. */
+const newNodes: Watch = changesOf(nodeShape, ({ metadata: { name = '' } }, caches, { before }) =>
+  before === undefined
+    ? (caches.of(podShape)?.indexed(byNode, name) ?? []).flatMap((pod) => servicesOf(pod, caches))
+    : [],
+);
+
+/** Finds a Service's slices by their labels, as proxies do, whatever their owner. */
+const slicesOf = (tools: Tools, { namespace, name }: Key): readonly EndpointSlice[] =>
+  selectedBy(tools, sliceShape, namespace, { matchLabels: { [MANAGED_BY]: MANAGER, [SERVICE]: name } }).filter(
+    ({ metadata }) => !metadata.deletionTimestamp,
+  );
+
+/** Updates, creates and deletes the Service's own slices so that they list its Pods. */
+async function publish(
+  tools: Tools,
+  service: Service,
+  {
+    pods,
+    own,
+    triggerTime,
+  }: {
+    readonly pods: readonly Pod[];
+    readonly own: readonly EndpointSlice[];
+    readonly triggerTime: string | undefined;
+  },
+): Promise<void> {
+  const labels = {
+    ...labelsOf(service, [HEADLESS, SERVICE, MANAGED_BY]),
+    ...(isHeadless(service) ? { [HEADLESS]: '' } : {}),
+    [SERVICE]: service.metadata.name ?? '',
+    [MANAGED_BY]: MANAGER,
+  };
+  const groups = groupsOf(tools, service, reachablePods(pods, { terminating: true }));
+  if (hasTopologyMode(service))
+    for (const [family, some] of groupBy(groups, (group) => group.family)) {
+      const endpoints = some.flatMap((group) => [...group.endpoints.values()]);
+      addZoneHints(tools, service, { family, endpoints, slices: own });
+    }
+  const byPorts = groupBy(own, ({ addressType, ports }) => portsKey(addressType, ports));
+  const wanted = new Set(groups.map(({ family, ports }) => portsKey(family, ports)));
+  const unwanted = [...byPorts].flatMap(([key, slices]) => (wanted.has(key) ? [] : slices));
+  const spare = groupBy(unwanted, ({ addressType }) => addressType);
+  for (const group of groups) {
+    const slices = byPorts.get(portsKey(group.family, group.ports)) ?? spare.get(group.family)?.splice(0, 1) ?? [];
+    await fill(tools, service, { group, slices, labels, triggerTime });
+  }
+  for (const slice of [...spare.values()].flat()) await tools.remove(sliceShape, slice);
+}
+
+/** Returns a key that is equal for slices that can hold the same endpoints. */
+export const portsKey = (addressType: string, ports: EndpointSlice['ports']): string =>
+  sortedJson([addressType, ports ?? []] as Json);
 
 /** Groups the endpoints. Without Pods, each family gets an empty group, so that an empty slice exists. */
 function groupsOf(tools: Tools, service: Service, pods: readonly Pod[]): readonly Group[] {
@@ -105,6 +146,8 @@ function groupsOf(tools: Tools, service: Service, pods: readonly Pod[]): readonl
   for (const [i, { ports, pods: members }] of groupByPorts(service, pods).entries())
     for (const pod of members) {
       const home = tools.get(nodeShape, '', pod.spec.nodeName ?? '');
+      // No kubelet is left to report that the Pod of a deleted Node is not ready.
+      if (home === undefined && service.spec.publishNotReadyAddresses !== true) continue;
       for (const family of families) {
         const addresses = (pod.status.podIPs ?? [])
           .map(({ ip }) => ip)
@@ -154,13 +197,20 @@ async function fill(
     endpoints.length > 0 || (group.endpoints.size === 0 && i === 0);
   for (const [i, { slice, endpoints }] of contents.entries()) {
     if (!isNeeded(endpoints, i)) await tools.remove(sliceShape, slice);
-    else if (!same(slice.endpoints ?? [], endpoints) || !same(slice.metadata.labels, labels))
+    else if (
+      !same(slice.endpoints ?? [], endpoints) ||
+      !same(slice.ports ?? [], group.ports) ||
+      !same(slice.metadata.labels, labels)
+    )
       await tools.update<EndpointSlice>(sliceShape, slice, (draft) => {
         draft.endpoints = endpoints;
+        draft.ports = group.ports;
         draft.metadata.labels = labels;
         draft.metadata.annotations = withTriggerTime(draft.metadata.annotations, triggerTime);
       });
   }
+  // A new slice would block a deletion in the foreground again.
+  if (service.metadata.deletionTimestamp) return;
   const isFirst = slices.length === 0 && group.endpoints.size === 0;
   for (let at = 0; at < rest.length || (isFirst && at === 0); at += MAX_ENDPOINTS)
     await tools.create<EndpointSlice>(sliceShape, {

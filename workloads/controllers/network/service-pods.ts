@@ -1,8 +1,9 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, type ServicePort, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import { hasLabels } from '../../../apiserver/api/meta/label-selector.ts';
+import type { Informers } from '../../../apiserver/controller-api/informer.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
-import { changesOf, keyOf, type Watch } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, type Key, keyOf, type Watch } from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { hasEnded, isReady } from '../core/pod-state.ts';
 import { selectedBy } from '../selection.ts';
@@ -19,12 +20,13 @@ export const selectsPod = ({ spec }: Service, { metadata }: Pod): boolean =>
   spec.selector !== undefined && hasLabels(metadata.labels, spec.selector);
 
 /** Pods wake the Services that select them. Only changes that affect endpoints count. */
-export const podsOfServices: Watch = changesOf(podShape, (pod, caches, { now, before }) => {
-  const services = caches.of(serviceShape)?.list(pod.metadata.namespace ?? '') ?? [];
-  if (services.length === 0 || (now !== undefined && before !== undefined && factsOf(now) === factsOf(before)))
-    return [];
-  return services.filter((service) => selectsPod(service, pod)).map(keyOf);
-});
+export const podsOfServices: Watch = changesOf(podShape, (pod, caches, { now, before }) =>
+  now !== undefined && before !== undefined && factsOf(now) === factsOf(before) ? [] : servicesOf(pod, caches),
+);
+
+/** Returns the keys of the Services that select a Pod. */
+export const servicesOf = (pod: Pod, caches: Informers): readonly Key[] =>
+  (caches.of(serviceShape)?.list(pod.metadata.namespace ?? '') ?? []).filter((one) => selectsPod(one, pod)).map(keyOf);
 
 const factsOf = (pod: Pod): string =>
   JSON.stringify([pod.metadata.labels, pod.metadata.deletionTimestamp, isReady(pod), hasEnded(pod), pod.status.podIPs]);
