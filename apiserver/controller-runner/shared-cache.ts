@@ -40,8 +40,10 @@ export class SharedCache<T extends Stored> implements Informer<T> {
       if (this.#listeners.size === 0) return;
       // A controller that fails on one object must not cost it or the others any later change.
       const failures: unknown[] = [];
-      for (const { type, object, previous } of events) {
-        const change = { now: type === 'DELETED' ? undefined : as<T>(object), before: previous && as<T>(previous) };
+      const changes = events.flatMap(({ type, object, previous }) =>
+        splitReplacement({ now: type === 'DELETED' ? undefined : as<T>(object), before: previous && as<T>(previous) }),
+      );
+      for (const change of changes) {
         for (const listener of this.#listeners) {
           try {
             listener(change);
@@ -98,6 +100,16 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
+}
+
+/** A cache that was loaded again reports another object with the same name as an update. Controllers need both steps. */
+function splitReplacement<T extends Stored>(change: Change<T>): readonly Change<T>[] {
+  const { now, before } = change;
+  if (now === undefined || before === undefined || now.metadata.uid === before.metadata.uid) return [change];
+  return [
+    { now: undefined, before },
+    { now, before: undefined },
+  ];
 }
 
 type Values = ReturnType<Index<never>>;

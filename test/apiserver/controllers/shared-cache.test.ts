@@ -63,3 +63,19 @@ it('notifies the other listeners when one fails', async (t) => {
   await shared.cache.waitFresh();
   assert.deepEqual(seen, ['a', 'b']);
 });
+
+it('reports another object with the same name as a deletion and a creation', async (t) => {
+  const kv = new MemoryKv();
+  const { registry, caches } = makeRegistry(kv);
+  t.after(() => caches.close());
+  const shared = new SharedCache(configMaps, registry.cache(configMaps));
+  await shared.cache.ready();
+  const seen: string[] = [];
+  shared.listen(({ before, now }) => seen.push(`${before?.metadata.uid ?? ''}>${now?.metadata.uid ?? ''}`));
+  for (const uid of ['u1', 'u1', 'u2']) {
+    const metadata = { name: 'a', namespace: 'ns', uid };
+    kv.put1(key('a'), Buffer.from(JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata })));
+  }
+  await shared.cache.waitFresh();
+  assert.deepEqual(seen, ['>u1', 'u1>u1', 'u1>', '>u2']);
+});
