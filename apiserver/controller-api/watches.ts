@@ -54,6 +54,21 @@ export const related = <T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): W
 export const changesOf = <T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch =>
   watchOf(shape, keysOf, { addsExisting: false });
 
+/** Adds the objects that exist at the start, and no later changes. */
+export const existing =
+  <T extends Stored>(shape: Shape<T>): Watch =>
+  (caches) => {
+    const cache = caches.of(shape)?.cache;
+    if (cache === undefined) return undefined;
+    return {
+      ready: () => cache.ready(),
+      start: (add) => {
+        for (const { namespace, name } of cache.listReadable()) add({ namespace, name });
+        return () => {};
+      },
+    };
+  };
+
 /** Like `related`, for a kind with very many objects. The controller starts before all existing ones are visited. */
 export function relatedInSlices<T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch {
   return (caches) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { endpointSliceController } from '../../../workloads/controllers/network/endpoint-slices.ts';
+import { endpointsController } from '../../../workloads/controllers/network/endpoints.ts';
 import { type Body, node, pod, type Storage, storageCluster } from '../storage/kit.ts';
 
 const labels = { app: 'web' };
@@ -70,4 +71,22 @@ test('the slices of a deleted Service stay current while a finalizer holds it', 
   await s.remove('pod', '10.0.0.1');
   await addPod(s, 'a', '10.0.0.2');
   assert.deepEqual(addresses(s), ['10.0.0.2']);
+});
+
+test("Endpoints without a Service stay until the controller starts, and a user's stay even then", async (t) => {
+  const s = storageCluster(t, () => [endpointsController()]);
+  const names = (): string =>
+    s
+      .list('endpoints')
+      .map(({ metadata }) => metadata.name)
+      .join();
+  await s.lead();
+  await s.create('endpoints', 'manual', {});
+  await s.create('endpoints', 'web', {
+    metadata: { labels: { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' } },
+  });
+  await s.change('endpoints', 'web', ({ metadata }) => (metadata.annotations = { restored: 'yes' }));
+  assert.equal(names(), 'manual,web');
+  await s.lead();
+  assert.equal(names(), 'manual');
 });

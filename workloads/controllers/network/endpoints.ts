@@ -9,7 +9,7 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
-import { each, keyOf, related } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, each, existing, keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { isReady } from '../core/pod-state.ts';
 import { type PortGroup, repackSubsets } from './repack-subsets.ts';
 import {
@@ -42,7 +42,12 @@ export function endpointsController(): ControllerRecord {
     watches: [
       each(serviceShape),
       podsOfServices,
-      related(endpointsShape, (one, _, { before }) => (before === undefined ? [] : [keyOf(one)])),
+      // Endpoints without a Service are left over if they exist at the start. Later, a restore may be under way.
+      existing(endpointsShape),
+      changesOf(endpointsShape, (one, caches, { before }) => {
+        const key = keyOf(one);
+        return before !== undefined && caches.of(serviceShape)?.get(key.namespace, key.name) ? [key] : [];
+      }),
     ],
     begin: () => triggers.forgetAll(),
     async reconcile(key, tools) {
