@@ -32,39 +32,39 @@ import {
 const COMPONENT = 'resource-claim-controller';
 const ENTRY = 'resource.kubernetes.io/pod-claim-name';
 
-const missingClaims = (pod: Pod): readonly PodResourceClaim[] =>
-  pod.metadata.deletionTimestamp ? [] : resourceClaimsOf(pod).filter(({ name }) => name === undefined);
-const awaitsClaims = (pod: Pod): boolean => missingClaims(pod).length > 0;
-
 /** Reports whether a Pod will never run again. */
 const isDone = (pod: Pod): boolean => hasEnded(pod) || (Boolean(pod.metadata.deletionTimestamp) && !pod.spec.nodeName);
 
-const claimsInUse = (pod: Pod): readonly PodResourceClaim[] =>
-  pod.spec.nodeName && !pod.metadata.deletionTimestamp && !hasEnded(pod) ? resourceClaimsOf(pod) : [];
-const byClaimInUse: Index<Pod> = (pod) => claimsInUse(pod).map(({ name = '' }) => keyText({ ...keyOf(pod), name }));
+const neededClaims = (pod: Pod): readonly PodResourceClaim[] =>
+  pod.metadata.deletionTimestamp || hasEnded(pod) ? [] : resourceClaimsOf(pod);
+const needsClaims = (pod: Pod): boolean => neededClaims(pod).length > 0;
+const byNeededClaim: Index<Pod> = (pod) => neededClaims(pod).map(({ name = '' }) => keyText({ ...keyOf(pod), name }));
 
 /** Creates the claims of Pods from their templates, and reserves claims for Pods that have bypassed the scheduler. */
 export const claimTemplateController = defineController({
   name: 'resourceclaim-template',
   component: COMPONENT,
   watches: [
-    relatedInSlices(podShape, (pod) => (awaitsClaims(pod) || claimsInUse(pod).length > 0 ? [keyOf(pod)] : [])),
+    relatedInSlices(podShape, (pod) => (needsClaims(pod) ? [keyOf(pod)] : [])),
     related(resourceClaimTemplate, ({ metadata }, caches) =>
-      (caches.of(podShape)?.list(metadata.namespace) ?? []).filter(awaitsClaims).map(keyOf),
+      (caches.of(podShape)?.list(metadata.namespace) ?? []).filter(needsClaims).map(keyOf),
     ),
     changesOf(resourceClaim, (claim, caches, { now, before }) =>
-      now?.status.allocation && !before?.status.allocation
-        ? (caches.of(podShape)?.indexed(byClaimInUse, keyText(keyOf(claim))) ?? []).map(keyOf)
+      now === undefined || (now.status.allocation && !before?.status.allocation)
+        ? (caches.of(podShape)?.indexed(byNeededClaim, keyText(keyOf(claim))) ?? []).map(keyOf)
         : [],
     ),
   ],
   async reconcile({ namespace, name }, tools) {
+    const seen = tools.get(podShape, namespace, name);
+    // A claim may seem lost only because it is new, or because the end of its Pod is not cached yet.
+    if (seen && missingClaims(tools, seen).some((claim) => claim.name)) await tools.fresh(resourceClaim, podShape);
     const pod = tools.get(podShape, namespace, name);
     if (pod === undefined) return;
     const known = groupBy(tools.controlledBy(resourceClaim, pod), ({ metadata }) => metadata.annotations?.[ENTRY]);
     const created: { name: string; resourceClaimName: string | undefined }[] = [];
     const createAll = async (): Promise<void> => {
-      for (const missing of missingClaims(pod)) {
+      for (const missing of missingClaims(tools, pod)) {
         const claim = known.get(missing.entry)?.[0] ?? (await createClaim(tools, pod, missing));
         if (claim !== undefined) created.push({ name: missing.entry, resourceClaimName: claim.metadata.name });
         // The new status triggers the next call.
@@ -78,13 +78,20 @@ export const claimTemplateController = defineController({
     };
     if (created.length > 0) await unless(tools.update(podShape, pod, record, { subresource: 'status' }), isNotFound);
     if (failure !== undefined) throw failure;
-    await reserveAllocated(tools, pod);
+    if (pod.spec.nodeName) await reserveAllocated(tools, pod);
   },
 });
 
+/** Returns the claims from templates that were never created, or have been deleted since. */
+const missingClaims = (tools: Tools, pod: Pod): readonly PodResourceClaim[] =>
+  neededClaims(pod).filter(
+    ({ name = '', template }) =>
+      template !== undefined && !tools.get(resourceClaim, pod.metadata.namespace ?? '', name),
+  );
+
 /** A kubelet starts a Pod only when its claims are reserved for it. */
 async function reserveAllocated(tools: Tools, pod: Pod): Promise<void> {
-  for (const { name = '', template } of claimsInUse(pod)) {
+  for (const { name = '', template } of neededClaims(pod)) {
     const claim = tools.get(resourceClaim, pod.metadata.namespace ?? '', name);
     if (!claim?.status.allocation || claim.metadata.deletionTimestamp || isReservedFor(claim, pod)) continue;
     if (template === undefined || isControlledBy(claim, pod))

@@ -4,9 +4,9 @@ import {
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { defineController } from '../../../apiserver/controller-api/record.ts';
-import { keyOf, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, keyOf, keyText, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
-import { isCreatedFor } from './pod-claims.ts';
+import { byUsedClaim, isCreatedFor } from './pod-claims.ts';
 
 /** Creates the claims of ephemeral volumes. Source: pkg/controller/volume/ephemeral. */
 export const ephemeralVolumeController = defineController({
@@ -14,12 +14,10 @@ export const ephemeralVolumeController = defineController({
   component: 'ephemeral-volume-controller',
   watches: [
     relatedInSlices(podShape, (pod) => (pod.spec.volumes?.some(({ ephemeral }) => ephemeral) ? [keyOf(pod)] : [])),
-    related(claimShape, ({ metadata }, _, { now }) => {
-      const owner = metadata.ownerReferences?.find(({ kind, controller }) => kind === 'Pod' && controller === true);
-      return now === undefined && owner !== undefined
-        ? [{ namespace: metadata.namespace ?? '', name: owner.name }]
-        : [];
-    }),
+    // Pods are found by the claim's name, because they also wait for the deletion of a claim that is not theirs.
+    changesOf(claimShape, (claim, caches, { now }) =>
+      now === undefined ? (caches.of(podShape)?.indexed(byUsedClaim, keyText(keyOf(claim))) ?? []).map(keyOf) : [],
+    ),
   ],
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);

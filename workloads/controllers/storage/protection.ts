@@ -8,20 +8,31 @@ import { volumeAttributesClass } from '../../../apiserver/api/storage/volume-att
 import { timestamp } from '../../../apiserver/controller-api/calls.ts';
 import type { Stored } from '../../../apiserver/controller-api/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { changesOf, each, type Key, related } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, each, type Key, keyOf, keyText, related } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { memoize } from '../../lookups.ts';
 import { hasEnded } from '../core/pod-state.ts';
 import { byUsedClaim, claimsOf, isCreatedFor } from './pod-claims.ts';
 
-/** A Pod uses its claims until it is deleted, even when it has ended. An ephemeral one is free once the Pod is stopped. */
-const uses = (one: Pod, name: string): boolean => Boolean(one.spec.nodeName) && heldClaimsOf(one).has(name);
+/** The names of a Pod's claims, and whether each is ephemeral. */
+const claimNamesOf = memoize(
+  (one: Pod): ReadonlyMap<string, boolean> =>
+    new Map(claimsOf(one).map(({ name, isEphemeral }) => [name, isEphemeral])),
+);
 
-const heldClaimsOf = memoize((one: Pod): ReadonlySet<string> => {
-  const isStopped = one.metadata.deletionGracePeriodSeconds === 0;
-  return new Set(claimsOf(one).flatMap(({ name, isEphemeral }) => (isEphemeral && isStopped ? [] : name)));
-});
+const isEphemeralIn = (one: Pod, { metadata }: PersistentVolumeClaim): boolean =>
+  claimNamesOf(one).get(metadata.name ?? '') === true;
+
+/** Returns the Pods that refer to a claim. An ephemeral volume never uses a claim that merely has its name. */
+const usersOf = (tools: Tools, claim: PersistentVolumeClaim): readonly Pod[] =>
+  tools
+    .indexed(pod, byUsedClaim, keyText(keyOf(claim)))
+    .filter((one) => !isEphemeralIn(one, claim) || isCreatedFor(claim, one));
+
+/** A Pod holds its claims until it is deleted, even when it has ended. An ephemeral one is free once the Pod is stopped. */
+const holds = (one: Pod, claim: PersistentVolumeClaim): boolean =>
+  Boolean(one.spec.nodeName) && !(isEphemeralIn(one, claim) && one.metadata.deletionGracePeriodSeconds === 0);
 
 /**
  * Removes a deleted claim's finalizer once no scheduled Pod uses it, and maintains the condition `Unused`. Source:
@@ -39,30 +50,21 @@ export const claimProtectionController = defineController({
   async reconcile({ namespace, name }, tools) {
     const claim = tools.get(persistentVolumeClaim, namespace, name);
     if (claim === undefined) return;
-    if (!claim.metadata.deletionTimestamp) return reportUse(tools, claim);
     // A Pod may have been scheduled just before the deletion.
-    await tools.fresh(pod);
-    await release(tools, persistentVolumeClaim, { namespace, name }, 'kubernetes.io/pvc-protection', () =>
-      tools.indexed(pod, byUsedClaim, `${namespace}/${name}`).some((one) => uses(one, name)),
+    if (claim.metadata.deletionTimestamp) await tools.fresh(pod);
+    await protect(tools, persistentVolumeClaim, { namespace, name }, 'kubernetes.io/pvc-protection', (current) =>
+      usersOf(tools, current).some((one) => holds(one, current)),
     );
+    if (!claim.metadata.deletionTimestamp) await reportUse(tools, claim);
   },
 });
 
 const UNUSED = { status: 'True', reason: 'NoPodsUsingPVC', message: 'No pods are currently referencing this PVC' };
 const USED = { status: 'False', reason: 'PodUsingPVC', message: 'A pod is currently referencing this PVC' };
 
-/** The claims of a Pod that has not ended, scheduled or not, and whether each is ephemeral. */
-const neededClaimsOf = memoize(
-  (one: Pod): ReadonlyMap<string, boolean> =>
-    new Map(hasEnded(one) ? [] : claimsOf(one).map(({ name, isEphemeral }) => [name, isEphemeral])),
-);
-
 /** Sets the condition `Unused` of a bound claim. */
 async function reportUse(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
-  const {
-    metadata: { namespace, name = '' },
-    status: { phase, conditions = [] },
-  } = claim;
+  const { phase, conditions = [] } = claim.status;
   const reported = conditions.find(({ type }) => type === 'Unused')?.status;
   const replace = async (added: typeof conditions): Promise<void> => {
     const change = ({ status }: PersistentVolumeClaim): void => {
@@ -75,11 +77,7 @@ async function reportUse(tools: Tools, claim: PersistentVolumeClaim): Promise<vo
   if (!isAvailable(tools.features, { gate: 'PersistentVolumeClaimUnusedSinceTime' }))
     return reported === undefined ? undefined : replace([]);
   if (phase !== 'Bound') return;
-  const needs = (one: Pod): boolean => {
-    const isEphemeral = neededClaimsOf(one).get(name);
-    return isEphemeral !== undefined && (!isEphemeral || isCreatedFor(claim, one));
-  };
-  const observe = () => (tools.indexed(pod, byUsedClaim, `${namespace}/${name}`).some(needs) ? USED : UNUSED);
+  const observe = () => (usersOf(tools, claim).every(hasEnded) ? UNUSED : USED);
   if (observe().status === reported) return;
   // Users delete claims on the strength of this condition, so it does not rest on a stale cache.
   await tools.fresh(pod);
@@ -100,7 +98,7 @@ export const volumeProtectionController = defineController({
   component: 'pv-protection-controller',
   watches: [each(persistentVolume)],
   async reconcile(key, tools) {
-    await release(
+    await protect(
       tools,
       persistentVolume,
       key,
@@ -123,7 +121,7 @@ export const attributesClassProtectionController = defineController({
     related(persistentVolume, ({ spec }) => [spec.volumeAttributesClassName ?? ''].filter(Boolean).map(clusterKey)),
   ],
   async reconcile(key, tools) {
-    await release(
+    await protect(
       tools,
       volumeAttributesClass,
       key,
@@ -145,8 +143,8 @@ const classesOf = ({ spec, status }: PersistentVolumeClaim): readonly string[] =
     status.modifyVolumeStatus?.targetVolumeAttributesClassName,
   ].flatMap((name) => name || []);
 
-/** Takes the finalizer from a deleted object that nothing uses. */
-async function release<T extends Stored>(
+/** Keeps the finalizer on an object until it is deleted and unused. Admission adds it, but an update can drop it. */
+async function protect<T extends Stored>(
   tools: Tools,
   shape: Shape<T>,
   { namespace, name }: Key,
@@ -154,9 +152,15 @@ async function release<T extends Stored>(
   isUsed: (object: T) => boolean,
 ): Promise<void> {
   const object = tools.get(shape, namespace, name);
-  const isHeld = Boolean(object?.metadata.deletionTimestamp) && object?.metadata.finalizers?.includes(finalizer);
-  if (object === undefined || !isHeld || isUsed(object)) return;
-  await tools.update<T>(shape, object, ({ metadata }) => {
-    metadata.finalizers = (metadata.finalizers ?? []).filter((one) => one !== finalizer);
-  });
+  if (object === undefined) return;
+  const { deletionTimestamp, finalizers = [] } = object.metadata;
+  const isSet = finalizers.includes(finalizer);
+  if (!deletionTimestamp && !isSet)
+    await tools.update<T>(shape, object, ({ metadata }) => {
+      if (!metadata.deletionTimestamp) metadata.finalizers = [...new Set(metadata.finalizers).add(finalizer)];
+    });
+  if (deletionTimestamp && isSet && !isUsed(object))
+    await tools.update<T>(shape, object, ({ metadata }) => {
+      metadata.finalizers = (metadata.finalizers ?? []).filter((one) => one !== finalizer);
+    });
 }
