@@ -26,6 +26,8 @@ export const CONTROLLER_LIMITS = {
   longestLeaseSeconds: 600,
   /** An object that another controller reverts this many times is left to that controller. */
   repairTurns: 3,
+  /** A change that follows the last one by more than this is not a controller's response. */
+  repairTurnMs: 30_000,
   /** The retry delay for a failed key. It doubles each time, up to the maximum. */
   firstRetryMs: 50,
   longestRetryMs: 15_000,

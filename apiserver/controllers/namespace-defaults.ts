@@ -3,6 +3,7 @@ import { hasIssuerOf } from '../../pki/root-ca.ts';
 import { type ConfigMap, configMap } from '../api/core/config-map.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import { serviceAccount } from '../api/core/service-account.ts';
+import { same } from '../api/meta/rules.ts';
 import { forEachBounded, isAlreadyThere, isLeavingNamespace, isNotFound, unless } from '../controller-api/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
 import { each, type Key, relatedByName } from '../controller-api/watches.ts';
@@ -11,6 +12,7 @@ import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 
 const ACCOUNT_NAME = 'default';
 const ROOT_CA_NAME = 'kube-root-ca.crt';
+const DESCRIPTION = 'kubernetes.io/description';
 const ROOT_CA_TEXT =
   'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.';
 
@@ -78,14 +80,16 @@ async function ensureRootCa(
   const data = { 'ca.crt': rootCaPem };
   const found = tools.get(configMap, home, ROOT_CA_NAME);
   if (found === undefined) {
-    const annotations = { 'kubernetes.io/description': ROOT_CA_TEXT };
+    const annotations = { [DESCRIPTION]: ROOT_CA_TEXT };
     const metadata = { name: ROOT_CA_NAME, namespace: home, annotations };
     await unless(tools.create(configMap, { metadata, data }), isAlreadyThere);
     return;
   }
-  if (found.data?.['ca.crt'] === rootCaPem || rivals.mayKeep(home, found)) return;
+  const isCurrent = same(found.data, data) && Boolean(found.metadata.annotations?.[DESCRIPTION]);
+  if (isCurrent || rivals.mayKeep(home, found, tools.clock.nowMs())) return;
   const repair = (draft: ConfigMap): void => {
     draft.data = data;
+    draft.metadata.annotations = { ...draft.metadata.annotations, [DESCRIPTION]: ROOT_CA_TEXT };
   };
   await tools.update(configMap, found, repair);
 }
@@ -97,21 +101,26 @@ async function ensureRootCa(
  */
 class Rivals {
   readonly #onError: (what: string, error: unknown) => void;
-  /** By namespace: the data that replaced ours, its last version, and how often it did. */
-  readonly #found = new Map<string, { readonly digest: string; readonly version: string; readonly turns: number }>();
+  /** By namespace: the data that replaced ours, its last version, how often it did, and when. */
+  readonly #found = new Map<
+    string,
+    { readonly digest: string; readonly version: string; readonly turns: number; readonly atMs: number }
+  >();
 
   constructor(onError: (what: string, error: unknown) => void) {
     this.#onError = onError;
   }
 
   /** Reports whether the other controller's data should be kept. */
-  mayKeep(namespace: string, { data, metadata: { resourceVersion: version = '' } }: ConfigMap): boolean {
+  mayKeep(namespace: string, { data, metadata: { resourceVersion: version = '' } }: ConfigMap, nowMs: number): boolean {
     const digest = hash('sha256', JSON.stringify(data ?? {}), 'base64');
     const last = this.#found.get(namespace);
     // A retry after a failed repair finds the same version, and is no further turn.
     if (last?.version === version) return last.turns > CONTROLLER_LIMITS.repairTurns;
-    const turns = last?.digest === digest ? last.turns + 1 : 1;
-    this.#found.set(namespace, { digest, version, turns });
+    // Repeated restores of another cluster's backup also write the same data, but not in quick succession.
+    const isResponse = last?.digest === digest && nowMs - last.atMs <= CONTROLLER_LIMITS.repairTurnMs;
+    const turns = isResponse ? last.turns + 1 : 1;
+    this.#found.set(namespace, { digest, version, turns, atMs: nowMs });
     const isRival = turns > CONTROLLER_LIMITS.repairTurns;
     if (turns === CONTROLLER_LIMITS.repairTurns + 1)
       this.#onError(

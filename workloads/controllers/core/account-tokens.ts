@@ -41,16 +41,16 @@ export const accountTokensController = ({
       const account = await tools.live(accountShape, namespace, accountOf(secret));
       const { annotations = {} } = secret.metadata;
       const uid = account?.metadata.uid ?? '';
-      if (account === undefined || (annotations[UID] !== undefined && annotations[UID] !== uid))
+      if (account === undefined || (annotations[UID] && annotations[UID] !== uid))
         return tools.remove(secretShape, secret);
       const { token: known, namespace: home } = secret.data ?? {};
       const published = Buffer.from(secret.data?.['ca.crt'] ?? '', 'base64');
       const isKept = isRootCaFallback === true && hasIssuerOf(published.toString(), rootCaPem);
       const certificate = (isKept ? published : Buffer.from(rootCaPem)).toString('base64');
-      if (known !== undefined && home !== undefined && secret.data?.['ca.crt'] === certificate) return;
+      if (known && home && secret.data?.['ca.crt'] === certificate) return;
       const owner = { name: account.metadata.name ?? '', uid };
       const token =
-        known ?? Buffer.from(await issueLegacyToken({ namespace, secret: name, account: owner })).toString('base64');
+        known || Buffer.from(await issueLegacyToken({ namespace, secret: name, account: owner })).toString('base64');
       const fill = (draft: Secret): void => {
         draft.metadata.annotations = { ...draft.metadata.annotations, [UID]: uid };
         const filled = { 'ca.crt': certificate, namespace: Buffer.from(namespace).toString('base64'), token };
