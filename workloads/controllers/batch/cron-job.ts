@@ -11,6 +11,7 @@ import {
   timestamp,
   unless,
 } from '../../../apiserver/controller-api/calls.ts';
+import type { Index } from '../../../apiserver/controller-api/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, keyOf, keyText, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
@@ -41,6 +42,9 @@ export function cronJobController(): ControllerRecord {
       }),
       each(cronJobShape),
       ownedBy(cronJobShape, jobShape),
+      changesOf(jobShape, (job, caches) =>
+        (caches.of(cronJobShape)?.indexed(byActiveJob, keyText(keyOf(job))) ?? []).map(keyOf),
+      ),
     ],
     begin: () => edits.clear(),
     async reconcile(key, tools) {
@@ -50,6 +54,13 @@ export function cronJobController(): ControllerRecord {
     },
   });
 }
+
+const byActiveJob: Index<CronJob> = ({ metadata: { namespace = '' }, status: { active = [] } }) =>
+  active.map(({ name = '' }) => keyText({ namespace, name }));
+
+/** Finds an active Job by its name, because it still runs after it was orphaned or created again. */
+const activeJob = (tools: Tools, { metadata }: CronJob, name = ''): Job | undefined =>
+  tools.get(jobShape, metadata.namespace ?? '', name);
 
 async function advance(tools: Tools, cron: CronJob, { isEdited }: { readonly isEdited: boolean }): Promise<void> {
   // An undelete gives the Jobs their owner in the transaction that creates it, and their cache may be behind.
@@ -88,9 +99,8 @@ const referenceTo = ({ metadata: { name = '', namespace = '', uid = '', resource
 /** Drops Jobs that have ended from the list of active ones. */
 function seenJobs(tools: Tools, cron: CronJob, jobs: readonly Job[]): CronJobStatus {
   const status: CronJobStatus = { ...cron.status };
-  const byUid = new Map(jobs.map((job) => [job.metadata.uid, job]));
-  const active = (status.active ?? []).filter(({ uid, name }) => {
-    const job = byUid.get(uid);
+  const active = (status.active ?? []).filter(({ name }) => {
+    const job = activeJob(tools, cron, name);
     if (job !== undefined && !isFinished(job)) return true;
     if (job === undefined) {
       tools.event(cron, { type: 'Normal', reason: 'MissingJob', message: `Active job went missing: ${name}` });
@@ -153,7 +163,8 @@ async function schedule(
       return;
     }
     if (cron.spec.concurrencyPolicy === 'Replace') {
-      for (const job of jobs.filter((one) => isListed(one, status))) await remove(tools, cron, job);
+      const running = (status.active ?? []).flatMap(({ name }) => activeJob(tools, cron, name) ?? []);
+      for (const job of running) await remove(tools, cron, job);
       delete status.active;
     }
   }

@@ -10,6 +10,7 @@ import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { isControlledBy } from '../claim.ts';
 import { clampInt32 } from '../int32.ts';
 
 /** An object's desired number of Pods. */
@@ -52,7 +53,7 @@ function knownSize(tools: Tools, pod: Pod): Size | undefined {
   if (found === undefined || found.metadata.uid !== owner?.uid) return undefined;
   const parent = controllerOf(found);
   const deployment = parent?.kind === 'Deployment' ? tools.get(deploymentShape, namespace, parent.name) : undefined;
-  const { metadata, spec } = deployment ?? found;
+  const { metadata, spec } = deployment !== undefined && isControlledBy(found, deployment) ? deployment : found;
   return { uid: metadata.uid ?? '', replicas: spec.replicas ?? 1 };
 }
 
