@@ -36,8 +36,19 @@ export const EXCEPTIONS: Readonly<Record<string, (object: Body) => void>> = {
     // Upstream stops counting the Pods of a set that is being deleted.
     if (set.metadata.deletionTimestamp) delete set.status;
   },
-  EndpointSlice({ metadata }) {
+  EndpointSlice({ metadata, endpoints }) {
     // Upstream loses it when it reuses a mirrored slice.
     delete metadata.generateName;
+    // Upstream leaves an empty or mirrored slice without an owner until its addresses change. Keelson does not wait.
+    if (!endpoints?.length || metadata.labels['endpointslice.kubernetes.io/managed-by'].includes('mirroring'))
+      delete metadata.ownerReferences;
+  },
+  ResourceClaim({ metadata }) {
+    // Version 1.34 sets it; later ones do not.
+    delete metadata.ownerReferences?.[0].blockOwnerDeletion;
+  },
+  HorizontalPodAutoscaler({ status }) {
+    // Keelson names the missing APIService.
+    delete status.conditions?.find(({ reason }: Body) => reason === 'FailedGetResourceMetric')?.message;
   },
 };

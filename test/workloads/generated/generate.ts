@@ -7,9 +7,17 @@ import { scheduling } from './families/scheduling.ts';
 import { attachments, claims } from './families/storage.ts';
 import type { Scenario } from './steps.ts';
 
-const FAMILIES: Readonly<Record<string, Family>> = {
-  ...{ deployments, replicaSets, statefulSets, daemonSets, jobs, cronJobs },
-  ...{ services, scheduling, claims, attachments },
+export const FAMILIES = {
+  deployments,
+  replicaSets,
+  statefulSets,
+  daemonSets,
+  jobs,
+  cronJobs,
+  services,
+  scheduling,
+  claims,
+  attachments,
 };
 export const FAMILY_NAMES = Object.keys(FAMILIES);
 

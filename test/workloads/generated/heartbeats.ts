@@ -22,3 +22,18 @@ export async function awaitSilence(states: readonly State[]): Promise<boolean> {
   if (isNoticed()) return false;
   return eventually('a silent node is noticed', isNoticed, { timeoutMs: 5 * GRACE_MS, everyMs: 500 });
 }
+
+/** Reports whether a Pod is bound to a deleted node. */
+export const hasStrandedPods = (state: State): boolean =>
+  state
+    .list('pods')
+    .some(
+      ({ spec, metadata }) =>
+        spec.nodeName && !state.get('nodes', spec.nodeName) && metadata.deletionGracePeriodSeconds !== 0,
+    );
+
+/** Waits until the Pods of deleted nodes are collected. That takes 40 s in Keelson, and up to 80 s upstream. */
+export async function awaitCollection(states: readonly State[]): Promise<void> {
+  const isDone = (): true | undefined => !states.some(hasStrandedPods) || undefined;
+  await eventually('the Pods of a deleted node are collected', isDone, { timeoutMs: 180_000, everyMs: 500 });
+}

@@ -5,6 +5,7 @@ export type Body = Answer['body'];
 
 /** The compared kinds, owners first: their API version, and whether they have a namespace. */
 const KINDS = {
+  horizontalpodautoscalers: ['autoscaling/v2', true],
   cronjobs: ['batch/v1', true],
   jobs: ['batch/v1', true],
   deployments: ['apps/v1', true],
@@ -19,13 +20,25 @@ const KINDS = {
   endpoints: ['v1', true],
   endpointslices: ['discovery.k8s.io/v1', true],
   pods: ['v1', true],
+  resourceclaims: ['resource.k8s.io/v1', true],
+  resourceclaimtemplates: ['resource.k8s.io/v1', true],
   persistentvolumeclaims: ['v1', true],
   persistentvolumes: ['v1', false],
+  volumeattributesclasses: ['storage.k8s.io/v1', false],
+  secrets: ['v1', true],
+  configmaps: ['v1', true],
+  serviceaccounts: ['v1', true],
+  clusterroles: ['rbac.authorization.k8s.io/v1', false],
+  certificatesigningrequests: ['certificates.k8s.io/v1', false],
+  validatingadmissionpolicies: ['admissionregistration.k8s.io/v1', false],
+  servicecidrs: ['networking.k8s.io/v1', false],
   nodes: ['v1', false],
   csinodes: ['storage.k8s.io/v1', false],
   volumeattachments: ['storage.k8s.io/v1', false],
   storageclasses: ['storage.k8s.io/v1', false],
   csidrivers: ['storage.k8s.io/v1', false],
+  resourceslices: ['resource.k8s.io/v1', false],
+  deviceclasses: ['resource.k8s.io/v1', false],
   priorityclasses: ['scheduling.k8s.io/v1', false],
 } as const;
 

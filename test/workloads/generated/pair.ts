@@ -3,11 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { releaseFlag, startControllerManager, startScheduler } from '../../conformance/kube-components/kit.ts';
 import { Cluster, temporaryFolder } from '../../kit/cluster.ts';
 import { GRACE_MS } from './heartbeats.ts';
+import { Outages } from './outages.ts';
 import { Side } from './side.ts';
 
 const TICK_MS = 600;
 const GRACE = `--node-monitor-grace-period=${GRACE_MS}ms`;
 const CLUSTER = ['--members=1', '--nodes=0', GRACE];
+const REPLACED = '--controllers=*,-workloads,-garbage-collection,-namespace-defaults,-role-aggregation';
 const COMPONENT = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
 const MANAGER = [
   GRACE,
@@ -22,6 +24,7 @@ const MANAGER = [
 export interface Pair {
   readonly own: Side;
   readonly real: Side;
+  readonly outages: Outages;
   /** Waits for the next tick of a clock that slows down when the machine is busy. */
   tick(): Promise<unknown>;
 }
@@ -38,19 +41,31 @@ export async function withPair<T>(work: (pair: Pair) => Promise<T>, managerFlags
     return [side, cluster];
   };
   try {
-    const [real, cluster] = await startSide('real', ['--controllers=*,-workloads,-garbage-collection']);
-    const programs = [
-      [startControllerManager, [...COMPONENT, ...MANAGER, ...managerFlags]],
-      [startScheduler, COMPONENT],
-    ] as const;
-    for (const [start, flags] of programs) {
+    const [real, cluster] = await startSide('real', [REPLACED]);
+    const launch = async (start: typeof startScheduler, flags: readonly string[]): Promise<() => Promise<unknown>> => {
       const options = { contentType: 'application/vnd.kubernetes.protobuf', flags } as const;
       const program = await start(cluster, join(folder.path, start.name), options);
-      cleanups.push(() => program.stop('SIGKILL'));
-    }
+      const stop = (): Promise<unknown> => program.stop('SIGKILL');
+      cleanups.push(stop);
+      return stop;
+    };
+    const launchManager = () => launch(startControllerManager, [...COMPONENT, ...MANAGER, ...managerFlags]);
+    let stopManager = await launchManager();
+    await launch(startScheduler, COMPONENT);
     const [own] = await startSide('own', []);
     await Promise.all([own.start(), real.start()]);
-    return await work({ own, real, tick: createTicker([own, real]) });
+    const tick = createTicker([own, real]);
+    const outages = new Outages(async (unattended) => {
+      await own.setPaused(true);
+      // Keelson's controllers get a round trip of the real ones to notice the lease.
+      await Promise.all([delay(TICK_MS), real.probe()]);
+      await stopManager();
+      await unattended();
+      stopManager = await launchManager();
+      await own.setPaused(false);
+      await tick();
+    });
+    return await work({ own, real, outages, tick });
   } finally {
     for (const cleanup of cleanups.reverse()) await cleanup();
   }

@@ -74,10 +74,16 @@ export class Side {
   /** Deletes a scenario's objects. The namespace stays, because deleting it costs more than the scenario did. */
   async clear(state: State): Promise<void> {
     const body = { gracePeriodSeconds: 0, propagationPolicy: 'Background' };
-    for (const kind of ALL_KINDS)
+    for (const kind of ALL_KINDS.filter((one) => one !== 'serviceaccounts' && one !== 'configmaps'))
       for (const { metadata } of state.list(kind))
         await this.write(state.namespace, { method: 'DELETE', kind, target: metadata.name, body });
     this.#states.delete(state.namespace);
+  }
+
+  /** Pauses or resumes Keelson's controllers through the lease of kube-controller-manager. */
+  async setPaused(isPaused: boolean): Promise<void> {
+    const spec = { holderIdentity: isPaused ? 'test' : '', leaseDurationSeconds: 600 };
+    await this.#applyLease({ namespace: 'kube-system', name: 'kube-controller-manager' }, spec);
   }
 
   close(): void {
@@ -89,14 +95,19 @@ export class Side {
   async #renewLeases(): Promise<void> {
     const nodes = [...this.#states.values()].flatMap((state) => state.list('nodes')).filter(isAlive);
     const spec = { renewTime: new Date().toISOString().replace('Z', '000Z') };
-    const renew = ({ metadata: { name } }: Body): Promise<ApiAnswer> =>
-      this.#client.send({
-        method: 'PATCH',
-        path: `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}?fieldManager=kubelet`,
-        contentType: 'application/apply-patch+yaml',
-        body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec },
-      });
-    await Promise.all(nodes.map((node) => renew(node).then(successOf)));
+    await Promise.all(
+      nodes.map(({ metadata: { name } }) => this.#applyLease({ namespace: 'kube-node-lease', name }, spec)),
+    );
+  }
+
+  async #applyLease(metadata: { readonly namespace: string; readonly name: string }, spec: Body): Promise<void> {
+    const answer = await this.#client.send({
+      method: 'PATCH',
+      path: `/apis/coordination.k8s.io/v1/namespaces/${metadata.namespace}/leases/${metadata.name}?fieldManager=test`,
+      contentType: 'application/apply-patch+yaml',
+      body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec },
+    });
+    successOf(answer);
   }
 
   async #watch(kind: Kind): Promise<never> {

@@ -7,8 +7,7 @@ export class State {
   /** The number of changes so far. */
   changes = 0;
   readonly #objects = new Map(ALL_KINDS.map((kind) => [kind, new Map<string, Body>()]));
-  /** The image behind each template hash. Revisions of a scenario differ in their image. */
-  readonly #images = new Map<string, string>();
+  readonly #names = { images: new Map<string, string>(), staleUids: new Set<string>() };
 
   constructor(namespace: string) {
     this.namespace = namespace;
@@ -16,13 +15,15 @@ export class State {
 
   /** Applies a watch event. */
   record(kind: Kind, { type, object }: { readonly type: string; readonly object: Body }): void {
-    const { name, labels } = object.metadata;
+    const { name, labels, uid } = object.metadata;
     this.changes++;
     delete object.metadata.managedFields;
-    if (type === 'DELETED') this.#objects.get(kind)?.delete(name);
-    else this.#objects.get(kind)?.set(name, object);
+    if (type === 'DELETED') {
+      this.#objects.get(kind)?.delete(name);
+      this.#names.staleUids.add(uid);
+    } else this.#objects.get(kind)?.set(name, object);
     if (kind === 'controllerrevisions' || (kind === 'replicasets' && labels?.['pod-template-hash']))
-      this.#images.set(name.split('-').at(-1), (object.data ?? object).spec.template.spec.containers[0].image);
+      this.#names.images.set(name.split('-').at(-1), (object.data ?? object).spec.template.spec.containers[0].image);
   }
 
   get(kind: Kind, name: string): Body | undefined {
@@ -35,7 +36,7 @@ export class State {
 
   /** Returns the objects in an order in which those of two agreeing states correspond. */
   sorted(kind: Kind): readonly Body[] {
-    const entries = this.list(kind).map((object) => ({ object, text: normalize(object, this.#images) }));
+    const entries = this.list(kind).map((object) => ({ object, text: normalize(object, this.#names) }));
     return entries.sort((a, b) => a.text.localeCompare(b.text)).map(({ object }) => object);
   }
 
@@ -44,6 +45,6 @@ export class State {
     // Upstream creates the revision of a deleted StatefulSet again, in a race with the garbage collector.
     const isRacing = this.list('statefulsets').some(({ metadata }) => metadata.deletionTimestamp);
     const kinds = ALL_KINDS.filter((kind) => !isRacing || kind !== 'controllerrevisions');
-    return kinds.flatMap((kind) => this.list(kind).map((object) => normalize(object, this.#images))).sort();
+    return kinds.flatMap((kind) => this.list(kind).map((object) => normalize(object, this.#names))).sort();
   }
 }

@@ -1,4 +1,5 @@
 import type { Body, Kind } from './kinds.ts';
+import type { State } from './state.ts';
 
 /** A name, or a number that selects among the existing objects. For Pods, only those that have not ended count. */
 export type Target = string | number;
@@ -19,10 +20,23 @@ export interface Step {
   readonly rounds: number;
 }
 
+/** Writes that depend on a cluster's objects. Controllers race after them, so only the final state is compared. */
+export interface Disturbance {
+  readonly name: string;
+  /** Returns batches of writes. The clusters come to rest after each. */
+  readonly plan: (state: State) => readonly (readonly Write[])[];
+  /** Whether the controllers are stopped until the last write. */
+  readonly isUnattended?: boolean;
+  /** Whether it ends only when the Pods of deleted nodes are gone. */
+  readonly awaitsCollection?: boolean;
+}
+
 export interface Scenario {
   readonly family: string;
   readonly namespace: string;
   readonly steps: readonly Step[];
+  /** Precedes the writes of the step with the number `before`. */
+  readonly disturbance?: Disturbance & { readonly before: number };
 }
 
 /** Creates an object. */

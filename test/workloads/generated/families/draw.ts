@@ -26,6 +26,11 @@ export class Draw {
     return this.#random.chance(1 / 3) ? this.one(...choices) : undefined;
   }
 
+  shuffled<T>(items: readonly T[]): readonly T[] {
+    const left = [...items];
+    return items.flatMap(() => left.splice(this.between(0, left.length - 1), 1));
+  }
+
   between(low: number, high: number): number {
     return this.#random.between(low, high);
   }
