@@ -13,6 +13,8 @@ export interface GateFacts {
    * are accepted and have no effect.
    */
   readonly support?: 'fixed' | 'ignored';
+  /** In earlier releases, whose form of the feature Keelson does not have, the gate cannot be switched on. */
+  readonly supportedSince?: Release;
   readonly needs?: readonly string[];
   /** Until the gate is on by default, its kinds have only alpha or beta versions, which Keelson does not serve. */
   readonly addsKinds?: boolean;
@@ -21,10 +23,12 @@ export interface GateFacts {
 /**
  * The gates that the code names. Source of all lives: Kubernetes
  * test/compatibility_lifecycle/reference/versioned_feature_list.yaml, and client-go features/known_features.go.
+ * docs/operating/releases.md has the sources for 1.38, and names the defaults that are assumed.
  */
 export const GATES = {
   AllowUnsafeMalformedObjectDeletion: { life: '---+' },
   APIResponseCompression: { life: '+' },
+  AtomicWriteVolumeUserFields: { life: '...-+', supportedSince: '1.38' },
   ClearingNominatedNodeNameAfterBinding: { life: '-+' },
   ClusterTrustBundle: { life: '---+', addsKinds: true },
   ClusterTrustBundleProjection: { life: '---+', needs: ['ClusterTrustBundle'] },
@@ -32,25 +36,34 @@ export const GATES = {
   ComponentStatusz: { life: '--+' },
   ConstrainedImpersonation: { life: '.-+' },
   ContainerRestartRules: { life: '-+' },
+  ContainerStopSignals: { life: '----+', supportedSince: '1.38' },
   CRDObservedGenerationTracking: { life: '.-+' },
   DeploymentReplicaSetTerminatingReplicas: { life: '-+' },
   DRAConsumableCapacity: { life: '--+' },
-  DRADeviceBindingConditions: { life: '--+' },
-  DRADeviceTaintRules: { life: '.--+', needs: ['DRADeviceTaints'], addsKinds: true },
-  DRADeviceTaints: { life: '--+' },
+  DRADeviceBindingConditions: { life: '--++T' },
+  DRADeviceTaintRules: { life: '.--+T', needs: ['DRADeviceTaints'], addsKinds: true },
+  DRADeviceTaints: { life: '--++T' },
   DRAExtendedResource: { life: '--+T' },
-  DRAPartitionableDevices: { life: '--+' },
+  DRAFractionalCapacityRange: { life: '...-+', supportedSince: '1.38' },
+  DRAListTypeAttributes: { life: '..--+', supportedSince: '1.38' },
+  DRAOptionalNodeOperations: { life: '...-+', supportedSince: '1.38' },
+  DRAPartitionableDevices: { life: '--++T' },
   DRAPrioritizedList: { life: '+++T' },
   DRAResourceClaimGranularStatusAuthorization: { life: '..+' },
-  EnvFiles: { life: '-+' },
+  EmptyDirVolumeMode: { life: '...-', supportedSince: '1.38' },
+  EnvFiles: { life: '-+++T' },
   ExcludeAdmissionWebhookVirtualResources: { life: '...+' },
+  GRPCContainerProbeTLS: { life: '...-+', supportedSince: '1.38' },
+  H2CContainerProbe: { life: '...-+', supportedSince: '1.38' },
   HostnameOverride: { life: '-++T' },
   HPAConfigurableTolerance: { life: '-++T' },
-  HPAGeneration: { life: '...+' },
+  HPAGeneration: { life: '...+T' },
   HPAScaleToZero: { life: '---+' },
   ImageVolume: { life: '-+T' },
   InPlacePodLevelResourcesVerticalScaling: { life: '.-+', needs: ['PodLevelResources', 'NodeDeclaredFeatures'] },
   InPlacePodVerticalScalingInitContainers: { life: '..+T', needs: ['NodeDeclaredFeatures'] },
+  InPlacePodVerticalScalingMemoryBackedVolumes: { life: '...-+', supportedSince: '1.38' },
+  InPlacePodVerticalScalingSchedulerPreemption: { life: '...-+', supportedSince: '1.38' },
   KubeletInUserNamespace: { life: '---+' },
   ManifestBasedAdmissionControlConfig: { life: '..-+' },
   MaxUnavailableStatefulSet: { life: '---+' },
@@ -70,33 +83,37 @@ export const GATES = {
   ResourceHealthStatusMessage: { life: '..+', needs: ['ResourceHealthStatus'] },
   RestartAllContainersOnContainerExits: { life: '.-+', needs: ['ContainerRestartRules', 'NodeDeclaredFeatures'] },
   SELinuxMount: { life: '---+' },
+  ShardedListAndWatch: { life: '..--+', supportedSince: '1.38' },
+  StatefulSetRecreateStrategy: { life: '...-+', supportedSince: '1.38' },
   StorageCapacityScoring: { life: '---+' },
   StorageVersionMigrator: { life: '---+', addsKinds: true },
-  StrictIPCIDRValidation: { life: '--+' },
+  StrictIPCIDRValidation: { life: '--++T' },
   VolumeLimitScaling: { life: '.--+' },
-  WatchList: { life: '+' },
+  WatchList: { life: '++++T' },
   WatchListCompression: { life: '...+' },
 
   // Features that Keelson does not have. They are always off, so their fields are dropped.
   APIServerWebhookAuthenticationToken: { life: '...-', support: 'fixed' },
-  AtomicWriteVolumeUserFields: { life: '...-', support: 'fixed' },
-  ContainerStopSignals: { life: '-', support: 'fixed' },
+  CgroupNamespacesSupport: { life: '....-', support: 'fixed' },
+  CgroupOptions: { life: '....-', support: 'fixed' },
+  ConditionalAuthorization: { life: '....-', support: 'fixed' },
   CoordinatedLeaderElection: { life: '-', support: 'fixed' },
+  CSIControllerGetNodeInfo: { life: '....-', support: 'fixed' },
   CSIVolumeHealth: { life: '-', support: 'ignored' },
   DRADerivedAttributes: { life: '...-', support: 'fixed' },
   DRADeviceCompatibilityGroups: { life: '...-', support: 'fixed' },
-  DRAListTypeAttributes: { life: '..-', support: 'fixed' },
+  DRAExtendedResourceCapacity: { life: '....-', support: 'fixed' },
   DRANodeAllocatableResources: { life: '..-', support: 'fixed' },
-  DRAOptionalNodeOperations: { life: '...-', support: 'fixed' },
   DRAPartitionableDevicesType: { life: '...-', support: 'fixed' },
-  EmptyDirVolumeMode: { life: '...-', support: 'fixed' },
+  DRASharedConsumableCapacity: { life: '....-', support: 'fixed' },
   EvictionRequestAPI: { life: '...-', support: 'fixed' },
   GenericWorkload: { life: '.-', support: 'fixed' },
-  GRPCContainerProbeTLS: { life: '...-', support: 'fixed' },
-  H2CContainerProbe: { life: '...-', support: 'fixed' },
   ImageVolumeWithDigest: { life: '..-', support: 'fixed' },
-  InPlacePodVerticalScalingSchedulerPreemption: { life: '...-', support: 'fixed' },
+  NetworkIsolatedPods: { life: '....-', support: 'fixed' },
+  PodFailurePolicyName: { life: '....-', support: 'fixed' },
+  SecurityProfileOCI: { life: '....-', support: 'fixed' },
   VolumeBindMountOptions: { life: '...-', support: 'fixed' },
+  WorkloadWithDeployment: { life: '....-', support: 'fixed' },
   WorkloadWithJob: { life: '..-', support: 'fixed' },
 } as const satisfies Readonly<Record<string, GateFacts>>;
 export type Gate = keyof typeof GATES;
@@ -108,35 +125,36 @@ export type Gate = keyof typeof GATES;
 const OTHER_GATES = {
   fixed: {
     '+': `AllowParsingUserUIDFromCertAuth APIServerIdentity MatchLabelKeysInPodTopologySpread
-      MatchLabelKeysInPodTopologySpreadSelectorMerge OpenAPIEnums PodDeletionCost PortForwardWebsockets
-      RemoteRequestHeaderUID ServiceAccountNodeAudienceRestriction StorageVersionHash
-      StructuredAuthenticationConfigurationEgressSelector TokenRequestServiceAccountUIDValidation
-      TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation`,
+      MatchLabelKeysInPodTopologySpreadSelectorMerge OpenAPIEnums PodDeletionCost RemoteRequestHeaderUID
+      ServiceAccountNodeAudienceRestriction StorageVersionHash StructuredAuthenticationConfigurationEgressSelector
+      TokenRequestServiceAccountUIDValidation UnauthenticatedHTTP2DOSMitigation`,
+    '++++T': 'PortForwardWebsockets TranslateStreamCloseWebsocketRequests',
     '+++T': 'DRAResourceClaimDeviceStatus',
     '++T': `DRAAdminAccess ExternalServiceAccountTokenSigner ProcMountType SELinuxChangePolicy UserNamespacesSupport
       VolumeAttributesClass`,
-    '+T': `AggregatedDiscoveryRemoveBetaType DynamicResourceAllocation InPlacePodVerticalScaling JobManagedBy
-      PodObservedGenerationTracking PreferSameTrafficDistribution SupplementalGroupsPolicy`,
-    '-': `AllAlpha AllowInsecureKubeletCertificateSigningRequests CBORServingAndStorage
-      CrossNamespaceVolumeDataSource KMSv1 PodLogsQuerySplitStreams StorageVersionAPI`,
+    '+T': 'PodObservedGenerationTracking',
+    '+TTT.': `AggregatedDiscoveryRemoveBetaType DynamicResourceAllocation InPlacePodVerticalScaling JobManagedBy
+      PreferSameTrafficDistribution SupplementalGroupsPolicy`,
+    '-': `AllAlpha AllowInsecureKubeletCertificateSigningRequests CBORServingAndStorage CrossNamespaceVolumeDataSource
+      KMSv1 PodLogsQuerySplitStreams StorageVersionAPI`,
     '-.': 'UserNamespacesPodSecurityStandards',
-    '.+': 'AuthorizePodWebsocketUpgradeCreatePermission StructuredAuthenticationConfigurationJWKSMetrics',
+    '.+': 'StructuredAuthenticationConfigurationJWKSMetrics',
+    '.+++T': 'AuthorizePodWebsocketUpgradeCreatePermission',
     '.+T': 'CSIServiceAccountTokenSecrets',
     '.-': 'MutablePVNodeAffinity TaintTolerationComparisonOperators UserNamespacesHostNetworkSupport',
     '.--.': 'GangScheduling',
     '..+': 'ServiceCIDRStatusFieldWiping',
-    '..-': `DRAResourcePoolStatus DRAWorkloadResourceClaims ShardedListAndWatch TopologyAwareWorkloadScheduling`,
+    '..-': 'DRAResourcePoolStatus DRAWorkloadResourceClaims TopologyAwareWorkloadScheduling',
     '..-.': 'WorkloadAwarePreemption',
-    '...-': `CompositePodGroup DRAFractionalCapacityRange InPlacePodVerticalScalingMemoryBackedVolumes
-      NodeLifecycleConditions PodGroupPreemptionPolicy StatefulSetRecreateStrategy`,
+    '...-': 'CompositePodGroup NodeLifecycleConditions',
+    '...-.': 'PodGroupPreemptionPolicy',
+    '....-': `CertificateSigningRequestMLDSA DRAPreemption DynamicContainers DynamicNodeLocalEphemeralVolumes
+      KubeAPIServerWorkloadsTrust ManagedFieldsOptOut PerPodPIDLimit PodCertificateMLDSA RequestCostAggregation
+      ServiceAccountTokenMLDSA`,
     'F.': 'AllowServiceLBStatusOnNonLB',
     'FF.': 'WatchFromStorageWithoutResourceVersion',
-    T: `CPUManagerPolicyOptions CRDValidationRatcheting CustomResourceFieldSelectors KubeletCgroupDriverFromCRI
-      KubeletTracing MatchLabelKeysInPodAffinity MultiCIDRServiceAllocator NFTablesProxyMode
-      NodeInclusionPolicyInPodTopologySpread NodeSwap PodSchedulingReadiness RecoverVolumeExpansionFailure
-      RecursiveReadOnlyMounts RelaxedEnvironmentVariableValidation SeparateTaintEvictionController
-      ServiceAccountTokenJTI ServiceAccountTokenNodeBinding ServiceAccountTokenNodeBindingValidation
-      ServiceAccountTokenPodNodeInfo WinDSR WinOverlay`,
+    T: `CPUManagerPolicyOptions KubeletCgroupDriverFromCRI NodeInclusionPolicyInPodTopologySpread
+      RecursiveReadOnlyMounts RelaxedEnvironmentVariableValidation`,
     'T.': `ComponentSLIs CronJobsScheduledAnnotation LoadBalancerIPMode PodIndexLabel ProbeHostPodSecurityStandards
       SizeMemoryBackedVolumes StatefulSetAutoDeletePVC StrictCostEnforcementForVAP StrictCostEnforcementForWebhooks`,
     'TT.': `CSIMigrationPortworx HonorPVReclaimPolicy MemoryManager ServiceTrafficDistribution
@@ -145,8 +163,12 @@ const OTHER_GATES = {
       AuthorizeWithSelectors BtreeWatchCache ConsistentListFromCache JobBackoffLimitPerIndex JobPodReplacementPolicy
       JobSuccessPolicy LogarithmicScaleDown OrderedNamespaceDeletion PodLifecycleSleepAction
       PodLifecycleSleepActionAllowZero RelaxedDNSSearchValidation ResilientWatchCacheInitialization RetryGenerateName
-      SchedulerQueueingHints SidecarContainers StreamingCollectionEncodingToJSON
-      StreamingCollectionEncodingToProtobuf StructuredAuthenticationConfiguration`,
+      SchedulerQueueingHints SidecarContainers StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf
+      StructuredAuthenticationConfiguration`,
+    'TTTT.': `CRDValidationRatcheting CustomResourceFieldSelectors KubeletTracing MatchLabelKeysInPodAffinity
+      MultiCIDRServiceAllocator NFTablesProxyMode NodeSwap PodSchedulingReadiness RecoverVolumeExpansionFailure
+      SeparateTaintEvictionController ServiceAccountTokenJTI ServiceAccountTokenNodeBinding
+      ServiceAccountTokenNodeBindingValidation ServiceAccountTokenPodNodeInfo WinDSR WinOverlay`,
   },
   ignored: {
     '+': `ContainerCheckpoint ContextualLogging CPUManagerPolicyBetaOptions DetectCacheInconsistency
@@ -161,17 +183,21 @@ const OTHER_GATES = {
     '++T': `DeclarativeValidation DisableNodeKubeProxyVersion InOrderInformers KubeletFineGrainedAuthz
       KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPSI SELinuxMountReadWriteOncePod
       TopologyManagerPolicyOptions`,
-    '+T': 'DisableAllocatorDualWrite ExecProbeTimeout ImageMaximumGCAge SystemdWatchdog',
+    '+T': 'ImageMaximumGCAge',
+    '+TTT.': 'DisableAllocatorDualWrite ExecProbeTimeout SystemdWatchdog',
     '-': `AllowDNSOnlyNodeCSR APIServingWithRoutine ClientsAllowCBOR ClientsPreferCBOR CloudControllerManagerWebhook
       CPUManagerPolicyAlphaOptions EventedPLEG InPlacePodVerticalScalingExclusiveCPUs
       InPlacePodVerticalScalingExclusiveMemory KubeletRegistrationGetOnExistsOnly
       LocalStorageCapacityIsolationFSQuotaMonitoring LoggingAlphaOptions PodAndContainerStatsFromCRI QOSReserved
       ReduceDefaultCrashLoopBackOffDecay RuntimeClassInImageCriApi SchedulerAsyncAPICalls
-      TopologyManagerPolicyAlphaOptions WindowsCPUAndMemoryAffinity WindowsHostNetwork`,
-    '-+': 'InformerResourceVersion KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages WatchListClient',
+      TopologyManagerPolicyAlphaOptions`,
+    '-+': 'InformerResourceVersion KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages',
+    '-+++T': 'WatchListClient',
     '--+': 'CustomCPUCFSQuotaPeriod UnknownVersionInteroperabilityProxy',
     '--+T': 'WatchCacheInitializationPostStartHook',
     '---+': 'ConcurrentWatchObjectDecode MemoryQoS',
+    '----+': 'WindowsCPUAndMemoryAffinity',
+    '----.': 'WindowsHostNetwork',
     '---F': 'DeclarativeValidationTakeover',
     '--.': 'InPlacePodVerticalScalingAllocatedStatus InTreePluginPortworxUnregister',
     '--F': 'GitRepoVolumeDriver SeparateCacheWatchRPC',
@@ -179,10 +205,10 @@ const OTHER_GATES = {
     '-F': 'AllowOverwriteTerminationGracePeriodSeconds',
     '.+': 'InOrderInformersBatchProcess OpportunisticBatching',
     '.-': 'ChangeContainerStatusOnKubeletRestart CloudControllerManagerWatchBasedRoutesReconciliation',
-    '..+': `AllowServiceExternalIPs AtomicFIFO ClientsAllowCARotation ClientsAllowTLSCacheGC
-      DeclarativeValidationBeta ExtendWebSocketsToKubelet ReloadKubeletClientCAFile
-      StaleControllerConsistencyDaemonSet StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet
-      StaleControllerConsistencyStatefulSet UnlockWhileProcessingFIFO`,
+    '..+': `AllowServiceExternalIPs AtomicFIFO ClientsAllowCARotation ClientsAllowTLSCacheGC DeclarativeValidationBeta
+      ReloadKubeletClientCAFile StaleControllerConsistencyDaemonSet StaleControllerConsistencyJob
+      StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet UnlockWhileProcessingFIFO`,
+    '..++T': 'ExtendWebSocketsToKubelet',
     '..+T': 'PLEGOnDemandRelist',
     '..-': 'ControllerManagerReleaseLeaderElectionLockOnExit CRIListStreaming PodLevelResourceManagers',
     '..-+': 'NativeHistograms PodsAPI',
@@ -190,7 +216,12 @@ const OTHER_GATES = {
       NodeControllerLeaseCircuitBreaker PodLevelResourcesFixKubeletQOSClass StaleControllerConsistencyHPA
       WebhookRoundTripLoadBalancing`,
     '...-': `ConsistentListFromCacheSkipTimeoutFallback DefaultPodSysctls InterPodAffinityHostnameFastPath
-      KubeletAllocatedPodsEndpoint KubeProxyNFTablesLocalhostNodePorts SchedulerPreQueueingHints`,
+      KubeletAllocatedPodsEndpoint`,
+    '...-+': 'KubeProxyNFTablesLocalhostNodePorts SchedulerPreQueueingHints',
+    '....+': `AllocatorPoolBufferCap ClientsAllowConnectionPool ClientsAllowConnectionPoolFailureAvoidance
+      ConsistentGetFromCache OpenAPIV2LazyBuild WatchCacheStallResume WatchFromStorageWithoutPrevKV
+      WatchListClientConcurrentDecoding`,
+    '....-': 'CloudNodeAdditionalLabelsReconciliation LeaderElectionRecovery ManagedFieldsOptOutClient',
   },
 };
 

@@ -1,5 +1,6 @@
 import type { Availability } from './features.ts';
 import type { Json, JsonObject } from './json-value.ts';
+import type { Release } from './releases.ts';
 
 /**
  * The one description of a shape: a structural OpenAPI v3 schema (exactly the fields a CRD may use) plus, for built-in
@@ -84,6 +85,8 @@ export interface Schema extends Availability {
   readonly unset?: Json;
   /** Replaces `unset` and `default` on a property with `since` or `until`. Only the releases that have it fill it in. */
   readonly whereServed?: Pick<Schema, 'unset' | 'default'>;
+  /** Settings of a built-in shape or property that replace the others in the OpenAPI documents of later releases. */
+  readonly later?: { readonly since: Release } & Pick<Schema, 'name' | 'enum' | 'required'>;
   readonly go?: GoField;
 }
 

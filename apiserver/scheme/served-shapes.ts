@@ -37,6 +37,10 @@ export function servedShape(schema: Schema, { release }: Pick<Features, 'release
 
 function narrowShape(schema: Schema, release: Release): Schema {
   const parts: { -readonly [Name in keyof Schema]: Schema[Name] } = { ...schema.whereServed };
+  if (schema.later !== undefined) {
+    const { since, ...settings } = schema.later;
+    if (isAvailable({ release, disabledGates: [] }, { since })) Object.assign(parts, settings);
+  }
   for (const part of ['items', 'additionalProperties', 'definition'] as const) {
     const whole = schema[part];
     if (typeof whole !== 'object') continue;
@@ -47,7 +51,7 @@ function narrowShape(schema: Schema, release: Release): Schema {
     const { properties } = narrowProperties(schema.properties, release);
     if (properties !== schema.properties) {
       parts.properties = properties;
-      const required = schema.required?.filter((name) => name in properties) ?? [];
+      const required = (parts.required ?? schema.required)?.filter((name) => name in properties) ?? [];
       const { required: _, ...rest } = schema;
       return { ...rest, ...parts, ...(required.length > 0 && { required }) };
     }

@@ -39,7 +39,7 @@ type ObjectOf<F extends Fields> = { -readonly [K in AlwaysThere<F>]: ValueOf<F[K
 type Flat<T> = { [K in keyof T]: T[K] };
 
 /** Options of a field. */
-export interface FieldOptions extends Pick<Schema, 'since' | 'until' | 'gate' | 'go'> {
+export interface FieldOptions extends Pick<Schema, 'since' | 'until' | 'gate' | 'go' | 'later'> {
   /** Clients must set it (OpenAPI's `required`); Kubernetes' encoder always writes it. */
   readonly required?: boolean;
   /** Clients must set it, yet Kubernetes' encoder leaves it out when it is empty (`omitempty`). */
@@ -111,7 +111,7 @@ type ElementValue<E> = E extends 'string' | 'bytes' | 'quantity' | 'time'
               : T
             : never;
 
-interface ShapeOptions {
+interface ShapeOptions extends Pick<Schema, 'later'> {
   readonly kinds?: readonly KindName[];
   readonly mapType?: 'atomic';
 }
@@ -195,6 +195,7 @@ function objectSchema(name: string, description: string, fields: Fields, options
     ...(required.length > 0 ? { required } : {}),
     ...(options.kinds ? { groupVersionKinds: options.kinds } : {}),
     ...(options.mapType ? { mapType: options.mapType } : {}),
+    ...(options.later ? { later: options.later } : {}),
   } satisfies Schema);
 }
 
@@ -418,6 +419,7 @@ function place<T, P extends Presence>(
   if (options.until) schema.until = options.until;
   if (options.gate) schema.gate = options.gate;
   if (options.go) schema.go = options.go;
+  if (options.later) schema.later = options.later;
   if (options.replaced) schema.patchStrategy = 'replace';
   else if (merge !== undefined) schema.patchStrategy = options.retainKeys ? 'merge,retainKeys' : 'merge';
   else if (options.retainKeys) schema.patchStrategy = 'retainKeys';

@@ -1,4 +1,4 @@
-import { type Features, featuresOf } from '../../apiserver/scheme/features.ts';
+import { type Features, featuresOf, isAvailable } from '../../apiserver/scheme/features.ts';
 import { ALL_GATES, isOnByDefault, stateOf } from '../../apiserver/scheme/gates.ts';
 import { DEFAULT_RELEASE, RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
 import { boolOf } from '../flag.ts';
@@ -67,6 +67,9 @@ function problemOf(release: Release, name: string, value: boolean): string | und
   if (state === 'T' || state === 'F') return `Kubernetes ${release} has locked this gate to ${!value}`;
   if (facts.support === 'fixed')
     return value ? 'Keelson does not have this feature' : 'Keelson cannot switch this feature off';
+  const since = facts.supportedSince;
+  if (since !== undefined && !isAvailable({ release, disabledGates: [] }, { since }))
+    return `Keelson does not have this feature before --emulated-version ${since}`;
   if (!value || facts.addsKinds !== true) return undefined;
   const stable = RELEASES.find((one) => isOnByDefault(facts, one));
   return `Keelson serves only the stable version of this feature's kinds, which needs --emulated-version ${stable}`;

@@ -20,7 +20,11 @@ const NEEDED: readonly (readonly [feature: string, by: (next: Pod, old: Pod) => 
           restartPolicy !== 'Always' && !same(resources, next.spec.initContainers?.[i]?.resources),
       ),
   ],
+  ['InPlacePodVerticalScalingMemoryBackedVolumes', (next, old) => !same(memorySizesOf(next), memorySizesOf(old))],
 ];
+
+const memorySizesOf = ({ spec: { volumes = [] } }: Pod): readonly string[] =>
+  volumes.flatMap(({ emptyDir }) => (emptyDir?.medium === 'Memory' ? (emptyDir.sizeLimit ?? '') : []));
 
 /**
  * Rejects Pod changes that need a feature which the Pod's node has not declared. Source:

@@ -22,6 +22,7 @@ import { defineKind, statusOf } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { selectorText } from '../meta/label-selector.ts';
 import { atMostAll, countOrPercent, immutable, nonNegative, sizeOf } from '../meta/rules.ts';
+import { deploymentScheduling } from '../scheduling/pod-groups.ts';
 import {
   changedTemplateWarnings,
   podNameWarnings,
@@ -96,6 +97,12 @@ export const deploymentSpec = shape('io.k8s.api.apps.v1.DeploymentSpec', 'Desire
     'Number of seconds a rollout may go without progress before it is reported as failed. ' +
       'Must exceed `minReadySeconds`; defaults to 600.',
     { optional: true },
+  ),
+  scheduling: message(
+    10,
+    deploymentScheduling,
+    'Scheduling of the Pods as a group. Alpha; dropped unless already in use.',
+    { optional: true, since: '1.38', gate: 'WorkloadWithDeployment' },
   ),
 });
 export type DeploymentSpec = Infer<typeof deploymentSpec>;

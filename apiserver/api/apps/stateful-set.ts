@@ -13,6 +13,7 @@ import { containerColumns } from '../core/pod-spec/printing.ts';
 import { validatePodTemplate, validateTemplateMetadata } from '../core/pod-spec/validation.ts';
 import { claimWarnings, setClaimDefaults, validateClaimSpec } from '../core/volume-claim-rules.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
+import { serves } from '../gates/serving.ts';
 import { goForm, inKeyOrder } from '../meta/go-form.ts';
 import { selectorText, selects, validateLabelSelector } from '../meta/label-selector.ts';
 import { atMostAll, countOrPercent, nonNegative, same, sizeOf } from '../meta/rules.ts';
@@ -42,8 +43,11 @@ export const statefulSetUpdateStrategy = shape(
     type: text(
       1,
       'Update strategy: RollingUpdate replaces Pods automatically, OnDelete only after they are deleted. ' +
-        'Defaults to RollingUpdate.',
-      { enum: ['OnDelete', 'RollingUpdate'] },
+        'From Kubernetes 1.38, Recreate deletes all old Pods first. Defaults to RollingUpdate.',
+      {
+        enum: ['OnDelete', 'RollingUpdate'],
+        later: { since: '1.38', enum: ['OnDelete', 'Recreate', 'RollingUpdate'] },
+      },
     ),
     rollingUpdate: message(
       2,
@@ -326,14 +330,18 @@ function validateUpdateStrategy(strategy: StatefulSetUpdateStrategy, field: stri
   const { type, rollingUpdate } = strategy;
   if (type === undefined) return [fieldRequired(field, '')];
   const inside = `${field}.rollingUpdate`;
-  if (type === 'OnDelete') {
+  const hasRecreate = serves({ gate: 'StatefulSetRecreateStrategy' });
+  // The gate's rule reports this, unless the stored object has it too.
+  if (type === 'Recreate' && !hasRecreate) return [];
+  if (type === 'OnDelete' || type === 'Recreate') {
     const why = "only allowed for updateStrategy 'RollingUpdate'";
     if (rollingUpdate === undefined) return [];
     return [fieldInvalid(inside, goForm(rollingUpdate, rollingUpdateStatefulSetStrategy), why)];
   }
   if (type !== 'RollingUpdate') {
     const found = goForm(strategy, statefulSetUpdateStrategy);
-    return [fieldInvalid(field, found, "must be 'RollingUpdate' or 'OnDelete'")];
+    const known = hasRecreate ? "'RollingUpdate', 'OnDelete', or 'Recreate'" : "'RollingUpdate' or 'OnDelete'";
+    return [fieldInvalid(field, found, `must be ${known}`)];
   }
   if (rollingUpdate === undefined) return [];
   const errors = [...nonNegative(rollingUpdate.partition, `${inside}.partition`)];

@@ -1,6 +1,8 @@
 /** The parts of access reviews. Source: Kubernetes authorization.k8s.io/v1. */
+
 import { fieldSelectorRequirement, labelSelectorRequirement } from '../../scheme/meta-v1.ts';
 import { bool, type Infer, list, map, message, shape, text } from '../../scheme/shapes.ts';
+import { authorizationOptions, conditionalDecision } from './conditional-decisions.ts';
 
 export const labelSelectorAttributes = shape(
   'io.k8s.api.authorization.v1.LabelSelectorAttributes',
@@ -60,6 +62,7 @@ export const subjectAccessReviewSpec = shape(
     groups: list(4, 'string', 'Groups to check. They are not derived from `user`.', { listType: 'atomic' }),
     extra: map(5, 'string-list', 'Additional attributes of the user, as an authenticator would provide them.'),
     uid: text(6, 'UID of the user to check.'),
+    authorizationOptions: authorizationOptions(7),
   },
 );
 export type SubjectAccessReviewSpec = Infer<typeof subjectAccessReviewSpec>;
@@ -76,6 +79,7 @@ export const subjectAccessReviewStatus = shape(
     ),
     reason: text(2, 'Human-readable explanation of the decision, if any.'),
     evaluationError: text(3, 'Error that occurred during authorization. A decision may have been reached despite it.'),
+    conditionalDecision,
   },
 );
 export type SubjectAccessReviewStatus = Infer<typeof subjectAccessReviewStatus>;

@@ -8,6 +8,7 @@ import {
   subjectAccessReviewSpec,
   subjectAccessReviewStatus,
 } from './access-review-shapes.ts';
+import { authorizationOptions } from './conditional-decisions.ts';
 
 export const subjectAccessReview = kind(
   'io.k8s.api.authorization.v1.SubjectAccessReview',
@@ -45,6 +46,7 @@ export const selfSubjectAccessReviewSpec = shape(
   {
     resourceAttributes: message(1, resourceAttributes, 'Resource request to authorize.', { optional: true }),
     nonResourceAttributes: message(2, nonResourceAttributes, 'Non-resource request to authorize.', { optional: true }),
+    authorizationOptions: authorizationOptions(3),
   },
 );
 

@@ -1,7 +1,7 @@
 import { labelSelector, objectMeta } from '../../scheme/meta-v1.ts';
 import { bool, type Infer, int32, int64, kind, list, message, shape, text, time } from '../../scheme/shapes.ts';
 import { podTemplateSpec } from '../core/pod-spec/pod-spec.ts';
-import { jobScheduling } from './job-scheduling.ts';
+import { jobScheduling } from '../scheduling/pod-groups.ts';
 
 export const podFailurePolicyOnExitCodesRequirement = shape(
   'io.k8s.api.batch.v1.PodFailurePolicyOnExitCodesRequirement',
@@ -58,6 +58,11 @@ export const podFailurePolicyRule = shape(
       "Patterns for the Pod's conditions, of which one must match. At most 20.",
       { listType: 'atomic' },
     ),
+    name: text(4, 'Name of the rule in the condition of a failed Job. Alpha; dropped unless already in use.', {
+      optional: true,
+      since: '1.38',
+      gate: 'PodFailurePolicyName',
+    }),
   },
 );
 export type PodFailurePolicyRule = Infer<typeof podFailurePolicyRule>;

@@ -5,8 +5,11 @@ import {
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
+  fieldTooMany,
 } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { configMapKey, dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from '../../scheme/names.ts';
+import { serves } from '../gates/serving.ts';
 import { parseCidr } from '../meta/ip.ts';
 import { dualStackFailure, legacyCidr } from '../meta/ip-rules.ts';
 import { listInAnnotation } from '../meta/json-annotation.ts';
@@ -33,6 +36,7 @@ export function validateNode({ metadata, spec, status }: Node): readonly FieldEr
       : [fieldInvalid('metadata.nodeSwapStatus.capacity', capacity, 'must be greater than zero')]),
     ...validateDeclaredFeatures(status.declaredFeatures ?? []),
     ...validatePodCidrs(spec.podCIDRs ?? []),
+    ...validatePreemptionPolicy(spec),
   ];
 }
 
@@ -135,9 +139,24 @@ function validatePodCidrs(cidrs: readonly string[]): readonly FieldError[] {
   return errors;
 }
 
+const MAX_PREEMPTION_OWNERS = 20;
+
+function validatePreemptionPolicy({ podPreemptionPolicy }: Node['spec']): readonly FieldError[] {
+  const field = 'spec.podPreemptionPolicy.disableResizePreemption';
+  const owners = podPreemptionPolicy?.disableResizePreemption ?? [];
+  if (owners.length > MAX_PREEMPTION_OWNERS) return [fieldTooMany(field, owners.length, MAX_PREEMPTION_OWNERS)];
+  const isRepeated = repeats(owners);
+  return owners.flatMap((owner, i) => [
+    ...qualifiedName(owner).map((text) => fieldInvalid(`${field}[${i}]`, owner, text)),
+    ...(isRepeated[i] ? [fieldDuplicate(`${field}[${i}]`, owner)] : []),
+  ]);
+}
+
 /** The controller manager assigns a node's CIDRs only once. */
 function validatePodCidrChange(next: readonly string[], old: readonly string[]): readonly FieldError[] {
   if (old.length === 0) return [];
+  if (next.length === 0 && serves({ since: '1.38' }))
+    return [fieldInvalid('spec.podCIDRs', null, 'field cannot be cleared once set')];
   const error = fieldForbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid');
   if (next.length !== old.length) return [error];
   return old.filter((cidr, i) => cidr !== next[i]).map(() => error);

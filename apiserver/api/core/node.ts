@@ -73,12 +73,11 @@ export const nodeSpec = shape('io.k8s.api.core.v1.NodeSpec', 'Desired state of a
     { optional: true },
   ),
   externalID: text(2, 'Deprecated and no longer used; see `providerID`.'),
-  podPreemptionPolicy: message(
-    8,
-    podPreemptionPolicy,
-    'Restrictions on preemption. Alpha; dropped unless already in use.',
-    { optional: true, since: '1.37', gate: 'InPlacePodVerticalScalingSchedulerPreemption' },
-  ),
+  podPreemptionPolicy: message(8, podPreemptionPolicy, 'Restrictions on preemption. Needs Kubernetes 1.38.', {
+    optional: true,
+    since: '1.37',
+    gate: 'InPlacePodVerticalScalingSchedulerPreemption',
+  }),
 });
 export type NodeSpec = Infer<typeof nodeSpec>;
 
@@ -194,6 +193,11 @@ export const nodeRuntimeHandlerFeatures = shape(
   {
     recursiveReadOnlyMounts: bool(1, 'Whether the handler supports recursive read-only mounts.', { optional: true }),
     userNamespaces: bool(2, 'Whether the handler supports user namespaces.', { optional: true }),
+    cgroupNamespaces: bool(
+      3,
+      'Whether the handler supports `hostCgroupNamespace`. Alpha; dropped unless already in use.',
+      { optional: true, since: '1.38', gate: 'CgroupNamespacesSupport' },
+    ),
   },
 );
 export type NodeRuntimeHandlerFeatures = Infer<typeof nodeRuntimeHandlerFeatures>;

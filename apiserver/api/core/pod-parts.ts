@@ -4,6 +4,7 @@ import { copyJson } from '../../scheme/defaults.ts';
 import type { Json } from '../../scheme/json.ts';
 import { byName } from '../../scheme/lists.ts';
 import { keepField, USER_METADATA } from '../define-kind.ts';
+import { serves } from '../gates/serving.ts';
 import { goForm } from '../meta/go-form.ts';
 import { same } from '../meta/rules.ts';
 import { unifiedDiff } from '../meta/unified-diff.ts';
@@ -63,7 +64,7 @@ export const resizeOf = (complete?: (next: Pod, old: Pod) => void): Subresource 
   verbs: VERBS,
   prepareForUpdate: (next, old) => {
     const [pod, before] = [next as Pod, old as Pod];
-    const { containers, initContainers, resources } = pod.spec;
+    const { containers, initContainers, resources, volumes } = pod.spec;
     // Validation rejects a changed list of containers, so it must see the list as submitted.
     if (containers?.length !== before.spec.containers?.length) return;
     if (initContainers?.length !== before.spec.initContainers?.length) return;
@@ -74,6 +75,8 @@ export const resizeOf = (complete?: (next: Pod, old: Pod) => void): Subresource 
     pod.spec.containers = resized(containers ?? [], before.spec.containers ?? []);
     if (initContainers !== undefined)
       pod.spec.initContainers = resized(initContainers, before.spec.initContainers ?? []);
+    if (volumes !== undefined && serves({ gate: 'InPlacePodVerticalScalingMemoryBackedVolumes' }))
+      pod.spec.volumes = volumes;
     complete?.(pod, before);
   },
   validateUpdate: (next, old) => validateResize(next as Pod, old as Pod),

@@ -8,6 +8,7 @@ import type { Container, ResourceRequirements } from './pod-spec/containers.ts';
 import type { PodSpec } from './pod-spec/pod-spec.ts';
 import type { Errors } from './pod-spec/text-rules.ts';
 import { isSidecar } from './pod-spec/visit.ts';
+import type { Volume } from './pod-spec/volumes.ts';
 
 /**
  * Validates a change to the CPU and memory of a running Pod. Source: Kubernetes apis/core/validation ValidatePodResize.
@@ -32,7 +33,7 @@ export function validateResize(next: Pod, old: Pod): readonly FieldError[] {
     ...sameContainers(next.spec, old.spec, 'initContainers'),
   ];
   if (order.length > 0) return [...errors, ...order];
-  return [...errors, ...validateParts(next.spec, old.spec)];
+  return [...errors, ...validateParts(next.spec, old.spec), ...validateVolumes(next.spec, old.spec)];
 }
 
 type Kind = 'containers' | 'initContainers';
@@ -103,3 +104,22 @@ function validatePodLevel({ resources: next }: PodSpec, { resources: old }: PodS
     ...(isSame ? [] : [fieldForbidden('spec', 'only cpu and memory resources are mutable at pod-level')]),
   ];
 }
+
+function validateVolumes({ volumes: next = [] }: PodSpec, { volumes: old = [] }: PodSpec): Errors {
+  if (next.length !== old.length)
+    return [fieldForbidden('spec.volumes', 'volumes may not be added or removed on resize')];
+  return next.flatMap((volume, i) => validateVolume(volume, old[i] ?? volume, `spec.volumes[${i}]`));
+}
+
+function validateVolume(next: Volume, old: Volume, field: string): Errors {
+  if (same(next, old)) return [];
+  if (next.name !== old.name)
+    return [fieldForbidden(`${field}.name`, 'volumes may not be renamed or reordered on resize')];
+  if (!same(withoutSize(next), withoutSize(old)))
+    return [fieldForbidden(field, 'only sizeLimit of memory-backed emptyDir volumes is mutable on resize')];
+  const why = 'sizeLimit is only mutable for memory-backed emptyDir volumes';
+  return next.emptyDir?.medium === 'Memory' ? [] : [fieldForbidden(`${field}.emptyDir.sizeLimit`, why)];
+}
+
+const withoutSize = (volume: Volume): Volume =>
+  volume.emptyDir === undefined ? volume : { ...volume, emptyDir: { ...volume.emptyDir, sizeLimit: '0' } };

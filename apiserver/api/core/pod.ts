@@ -16,7 +16,7 @@ import {
 import { resourceRequirements } from './pod-spec/containers.ts';
 import { podSpec } from './pod-spec/pod-spec.ts';
 import { STOP_SIGNALS } from './pod-spec/stop-signals.ts';
-import { podVolumeHealth } from './volume-health.ts';
+import { podVolumeHealth, podVolumeStatus } from './volume-health.ts';
 
 export const podCondition = shape(
   'io.k8s.api.core.v1.PodCondition',
@@ -312,6 +312,16 @@ export const nodeAllocatableResourceClaimStatus = shape(
 );
 export type NodeAllocatableResourceClaimStatus = Infer<typeof nodeAllocatableResourceClaimStatus>;
 
+const extraResources = shape(
+  'io.k8s.api.core.v1.ExtraNodeAllocatableResource',
+  'Node resources that a Pod or container has in addition to those of its spec.',
+  {
+    containerName: text(1, 'Name of the container, or empty for the whole Pod.', { required: true }),
+    requests: map(2, 'quantity', 'Additional requests.'),
+    limits: map(3, 'quantity', 'Additional limits.'),
+  },
+);
+
 export const podStatus = shape(
   'io.k8s.api.core.v1.PodStatus',
   'Observed state of a Pod. It can lag behind the actual state, especially when the node is unreachable.',
@@ -382,14 +392,27 @@ export const podStatus = shape(
       nodeAllocatableResourceClaimStatus,
       'Node resources, such as CPU and memory, that the Pod receives through ResourceClaims. ' +
         'Behind a feature gate; dropped unless already in use.',
-      { listType: 'atomic', gate: 'DRANodeAllocatableResources', since: '1.36' },
+      { listType: 'atomic', gate: 'DRANodeAllocatableResources', since: '1.36', until: '1.37' },
     ),
     volumeHealth: list(22, podVolumeHealth, 'Health of each volume of the Pod. Alpha; dropped unless already in use.', {
       listType: 'map',
       listMapKeys: ['name'],
       since: '1.37',
+      until: '1.37',
       gate: 'CSIVolumeHealth',
     }),
+    extraNodeAllocatableResources: list(
+      24,
+      extraResources,
+      'Node resources that the Pod receives through ResourceClaims. Behind a feature gate; dropped unless already in use.',
+      { listType: 'map', listMapKeys: ['containerName'], since: '1.38', gate: 'DRANodeAllocatableResources' },
+    ),
+    volumeStatuses: list(
+      23,
+      podVolumeStatus,
+      'State of each volume of the Pod. Alpha; dropped unless already in use.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name', since: '1.38', gate: 'CSIVolumeHealth' },
+    ),
   },
 );
 export type PodStatus = Infer<typeof podStatus>;

@@ -4,9 +4,11 @@ import type { Gate } from '../../scheme/gates.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { dns1035Label, dns1123Label } from '../../scheme/names.ts';
 import type { Schema } from '../../scheme/schema.ts';
+import { statefulSet, statefulSetUpdateStrategy } from '../apps/stateful-set.ts';
 import { pod } from '../core/pod.ts';
 import { podSpec } from '../core/pod-spec/pod-spec.ts';
 import { service } from '../core/service.ts';
+import { goForm } from '../meta/go-form.ts';
 import { ingress } from '../networking/ingress.ts';
 import { resourceClaimSpec } from '../resource/resource-claim.ts';
 import { type Found, findFields } from './fields.ts';
@@ -51,6 +53,8 @@ export const GATE_RULES: Readonly<Partial<Record<Gate, readonly GateRule[]>>> = 
   ImageVolume: [{ shape: podSpec, dropItems: dropImageVolumes }],
   InPlacePodLevelResourcesVerticalScaling: [{ shape: pod, resizeErrors: podLevelResizeErrors }],
   InPlacePodVerticalScalingInitContainers: [{ shape: pod, resizeErrors: initResizeErrors }],
+  // Dropping the field would connect a Pod that asks for isolation.
+  NetworkIsolatedPods: [{ shape: podSpec, since: '1.38', isKept: () => true, errors: podNetworkErrors }],
   RelaxedServiceNameValidation: [
     { shape: service, errors: serviceNameErrors('metadata.name') },
     {
@@ -59,6 +63,7 @@ export const GATE_RULES: Readonly<Partial<Record<Gate, readonly GateRule[]>>> = 
     },
   ],
   RestartAllContainersOnContainerExits: [{ shape: podSpec, errors: restartAllErrors }],
+  StatefulSetRecreateStrategy: [{ shape: statefulSet, errors: recreateErrors }],
 };
 
 /** An image volume goes as a whole, with its mounts. */
@@ -119,4 +124,16 @@ function initResizeErrors(next: KubeObject, old: KubeObject): readonly FieldErro
       .join();
   const message = 'resources for non-sidecar init containers are immutable';
   return amounts(next) === amounts(old) ? [] : [fieldForbidden('spec', message)];
+}
+
+function podNetworkErrors(object: KubeObject, spec: string): readonly FieldError[] {
+  const message = 'the NetworkIsolatedPods feature gate is disabled';
+  return findFields(object, `${spec}.podNetwork`).map(({ field }) => fieldForbidden(field, message));
+}
+
+function recreateErrors(object: KubeObject): readonly FieldError[] {
+  return findFields(object, 'spec.updateStrategy.type')
+    .filter(({ value }) => value === 'Recreate')
+    .map(({ parent }) => goForm(parent, statefulSetUpdateStrategy))
+    .map((found) => fieldInvalid('spec.updateStrategy', found, "must be 'RollingUpdate' or 'OnDelete'"));
 }

@@ -12,6 +12,7 @@ import type {
 } from './resource-claim.ts';
 import {
   RESOURCE_LIMITS as LIMITS,
+  validateCapacities,
   validateConfiguration,
   validateFullAttributeName,
   validateLabelText,
@@ -110,6 +111,7 @@ function validateDevices(request: ExactDeviceRequest | DeviceSubRequest, field: 
     ...validateSelectors(selectors, `${field}.selectors`),
     ...validateMode(allocationMode, count, field),
     ...tolerations.flatMap((toleration, i) => validateToleration(toleration, `${field}.tolerations[${i}]`)),
+    ...validateCapacities(request.capacity?.requests, `${field}.capacity.requests`),
   ];
 }
 

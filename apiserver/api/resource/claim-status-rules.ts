@@ -26,12 +26,14 @@ import {
 import {
   RESOURCE_LIMITS as LIMITS,
   validateBindingConditions,
+  validateCapacities,
   validateConfiguration,
   validateDriverName,
   validateLabelText,
   validateList,
   validatePoolName,
   validateRaw,
+  validateSkippedOperations,
 } from './rules.ts';
 
 /** Validation of a claim's allocation and consumers. Source: Kubernetes pkg/apis/resource/validation. */
@@ -108,6 +110,8 @@ function validateResult(result: DeviceRequestAllocationResult, field: string, na
     ...validateLabelText(result.device, `${field}.device`),
     ...validateBindingConditions(result.bindingConditions, result.bindingFailureConditions, field),
     ...validateShare(result.shareID, `${field}.shareID`),
+    ...validateCapacities(result.consumedCapacity, `${field}.consumedCapacity`),
+    ...validateSkippedOperations(result.skipNodeOperations, `${field}.skipNodeOperations`),
   ];
 }
 

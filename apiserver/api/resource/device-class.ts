@@ -5,7 +5,7 @@ import { fields, type Infer, inline, kind, list, message, shape, text } from '..
 import { ageColumn, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { nameWithAnyPrefix, same } from '../meta/rules.ts';
-import { deviceSelector, opaqueDeviceConfiguration } from './device-selectors.ts';
+import { capacityRequirements, deviceSelector, opaqueDeviceConfiguration } from './device-selectors.ts';
 import { RESOURCE_LIMITS, validateConfiguration, validateList, validateSelectors } from './rules.ts';
 
 /** The fields of a DeviceConfiguration. */
@@ -24,6 +24,14 @@ export const deviceClassConfiguration = shape(
 );
 export type DeviceClassConfiguration = Infer<typeof deviceClassConfiguration>;
 
+const extendedResourceRequest = shape(
+  'io.k8s.api.resource.v1.ExtendedResourceRequest',
+  'Settings of the requests that the scheduler derives from an extended resource.',
+  {
+    capacity: message(1, capacityRequirements, 'Capacity to request from each device.', { optional: true }),
+  },
+);
+
 export const deviceClassSpec = shape(
   'io.k8s.api.resource.v1.DeviceClassSpec',
   'Specifies the devices that belong to a DeviceClass and their configuration.',
@@ -41,6 +49,12 @@ export const deviceClassSpec = shape(
       4,
       'Extended resource name by which containers can request a device of the class, such as `example.com/gpu`.',
       { optional: true, gate: 'DRAExtendedResource' },
+    ),
+    extendedResourceRequest: message(
+      5,
+      extendedResourceRequest,
+      'Meaning of one unit of the extended resource. Alpha; dropped unless already in use.',
+      { optional: true, since: '1.38', gate: 'DRAExtendedResourceCapacity' },
     ),
   },
 );

@@ -1,4 +1,4 @@
-import { type Infer, int64, list, message, rawExtension, shape, text, time } from '../../scheme/shapes.ts';
+import { type Infer, int64, list, map, message, rawExtension, shape, text, time } from '../../scheme/shapes.ts';
 
 export const celDeviceSelector = shape(
   'io.k8s.api.resource.v1.CELDeviceSelector',
@@ -74,11 +74,28 @@ export const opaqueDeviceConfiguration = shape(
 );
 export type OpaqueDeviceConfiguration = Infer<typeof opaqueDeviceConfiguration>;
 
+/** The calls to a driver that a kubelet can omit. */
+export const NODE_OPERATIONS = ['*', 'NodePrepareResources', 'NodeUnprepareResources'];
+
 /** Returns the field of a slice that allocations of its devices copy. */
 export const skipNodeOperations = (number: number) =>
-  list(number, 'string', 'Calls to the driver that the kubelet omits. Alpha; dropped unless already in use.', {
-    enum: ['*', 'NodePrepareResources', 'NodeUnprepareResources'],
+  list(number, 'string', 'Calls to the driver that the kubelet omits. Needs Kubernetes 1.38.', {
+    enum: NODE_OPERATIONS,
     listType: 'set',
     since: '1.37',
     gate: 'DRAOptionalNodeOperations',
   });
+
+export const capacityRequirements = shape(
+  'io.k8s.api.resource.v1.CapacityRequirements',
+  'Minimum amounts of device capacities.',
+  {
+    requests: map(
+      1,
+      'quantity',
+      'Amount needed of each capacity, by name. A shareable device has this amount consumed; any other must ' +
+        'have at least this much.',
+    ),
+  },
+);
+export type CapacityRequirements = Infer<typeof capacityRequirements>;

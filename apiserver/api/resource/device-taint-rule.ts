@@ -1,11 +1,12 @@
-import { type FieldError, fieldTooMany } from '../../errors.ts';
+import { type FieldError, fieldForbidden, fieldInvalid, fieldTooMany } from '../../errors.ts';
 import { ageOf } from '../../printers/duration.ts';
 import type { StoredVersion } from '../../registry/definition.ts';
 import { condition, objectMeta } from '../../scheme/meta-v1.ts';
-import { type Infer, kind, list, message, shape, text } from '../../scheme/shapes.ts';
+import { bool, type Infer, kind, list, message, shape, text } from '../../scheme/shapes.ts';
 import { UnreadableValue } from '../../store/unreadable.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
+import { serves } from '../gates/serving.ts';
 import { validateConditions } from '../meta/conditions.ts';
 import { revised } from '../stored-versions/revised-shapes.ts';
 import { deviceSelector, deviceTaint } from './device-selectors.ts';
@@ -19,6 +20,10 @@ const deviceTaintSelector = shape(
     driver: text(2, 'Name of the driver that publishes the devices.', { optional: true }),
     pool: text(3, 'Name of the pool that the devices belong to.', { optional: true }),
     device: text(4, 'Name of the device within its pool.', { optional: true }),
+    all: bool(6, 'Selects every device. Must be true if set, and excludes the other fields.', {
+      optional: true,
+      since: '1.38',
+    }),
   },
 );
 
@@ -114,6 +119,10 @@ export const deviceTaintRules = defineKind(deviceTaintRule, {
     validateRule(next).filter(
       ({ field }) => field !== 'spec.taint.effect' || next.spec.taint.effect !== old.spec.taint.effect,
     ),
+  warnings: ({ spec: { deviceSelector: selector } }) =>
+    serves({ since: '1.38' }) && selector !== undefined && Object.keys(selector).length === 0
+      ? ['spec.deviceSelector: an empty selector matches every device from every driver in the cluster']
+      : [],
   columns: [
     nameColumn,
     column('Key', 'Key of the taint.', ({ spec }) => spec.taint.key),
@@ -132,6 +141,15 @@ function validateRule({ spec }: DeviceTaintRule): readonly FieldError[] {
     ...(driver === undefined ? [] : validateDriverName(driver, 'spec.deviceSelector.driver')),
     ...(pool === undefined ? [] : validatePoolName(pool, 'spec.deviceSelector.pool')),
     ...(device === undefined ? [] : validateLabelText(device, 'spec.deviceSelector.device')),
+    ...validateAll(spec.deviceSelector ?? {}, 'spec.deviceSelector'),
     ...validateTaint(spec.taint, 'spec.taint'),
+  ];
+}
+
+function validateAll({ all, ...others }: Infer<typeof deviceTaintSelector>, field: string): readonly FieldError[] {
+  if (all === undefined) return [];
+  return [
+    ...Object.keys(others).map((name) => fieldForbidden(`${field}.${name}`, 'may not be set when all is set')),
+    ...(all ? [] : [fieldInvalid(`${field}.all`, false, 'must not be equal to false')]),
   ];
 }

@@ -15,21 +15,7 @@ import {
 } from '../../scheme/shapes.ts';
 import { nodeSelector } from '../core/selectors.ts';
 import { deviceConfigurationFields } from './device-class.ts';
-import { deviceSelector, deviceToleration, skipNodeOperations } from './device-selectors.ts';
-
-export const capacityRequirements = shape(
-  'io.k8s.api.resource.v1.CapacityRequirements',
-  'Minimum amounts of device capacities.',
-  {
-    requests: map(
-      1,
-      'quantity',
-      'Amount needed of each capacity, by name. A shareable device has this amount consumed; any other must ' +
-        'have at least this much.',
-    ),
-  },
-);
-export type CapacityRequirements = Infer<typeof capacityRequirements>;
+import { capacityRequirements, deviceSelector, deviceToleration, skipNodeOperations } from './device-selectors.ts';
 
 const derivedAttribute = shape(
   'io.k8s.api.resource.v1.DeviceDerivedAttribute',
@@ -204,6 +190,15 @@ export const resourceClaimSpec = shape(
 );
 export type ResourceClaimSpec = Infer<typeof resourceClaimSpec>;
 
+const counterSetConsumption = shape(
+  'io.k8s.api.resource.v1.CounterSetConsumption',
+  'Amounts that one allocation consumes from a counter set.',
+  {
+    counterSet: text(1, 'Name of the counter set.', { required: true }),
+    counters: map(2, 'quantity', 'Amount consumed from each counter, by name.', { required: true }),
+  },
+);
+
 export const deviceRequestAllocationResult = shape(
   'io.k8s.api.resource.v1.DeviceRequestAllocationResult',
   'A device that was allocated for a request.',
@@ -242,6 +237,12 @@ export const deviceRequestAllocationResult = shape(
       gate: 'DRAConsumableCapacity',
     }),
     skipNodeOperations: skipNodeOperations(11),
+    consumedCounters: list(
+      12,
+      counterSetConsumption,
+      'Amounts of shared counters that the request determined. Alpha; dropped unless already in use.',
+      { listType: 'map', listMapKeys: ['counterSet'], since: '1.38', gate: 'DRASharedConsumableCapacity' },
+    ),
   },
 );
 export type DeviceRequestAllocationResult = Infer<typeof deviceRequestAllocationResult>;

@@ -27,6 +27,7 @@ export const resourceSlices = defineKind(resourceSlice, {
   defaults: ({ spec }) => {
     if (serves({ until: '1.34' })) spec.devices ??= null;
     else if (spec.devices === null) delete spec.devices;
+    if (serves({ until: '1.37' })) zeroUnsetCounters(spec);
   },
   prepareForCreate: (slice, _context, nowMs) => addTaintTimes(slice, nowMs),
   prepareForUpdate: (slice, _old, nowMs) => addTaintTimes(slice, nowMs),
@@ -46,6 +47,12 @@ export const resourceSlices = defineKind(resourceSlice, {
     ageColumn,
   ],
 });
+
+/** The amount that a device consumes is optional only in later releases. */
+function zeroUnsetCounters({ devices }: ResourceSlice['spec']): void {
+  for (const { counters = {} } of (devices ?? []).flatMap(({ consumesCounters = [] }) => consumesCounters))
+    for (const counter of Object.values(counters)) if (counter.valueFrom === undefined) counter.value ??= '0';
+}
 
 /** Sets the time of each taint that has none to the time of the request. */
 function addTaintTimes({ spec }: ResourceSlice, nowMs: number): void {

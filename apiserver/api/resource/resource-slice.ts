@@ -126,17 +126,55 @@ export const deviceCapacity = shape(
 );
 export type DeviceCapacity = Infer<typeof deviceCapacity>;
 
-export const counter = shape('io.k8s.api.resource.v1.Counter', 'A quantity that several devices draw from.', {
+const COUNTER = 'io.k8s.api.resource.v1.Counter';
+const COUNTER_DESCRIPTION = 'A quantity that several devices draw from.';
+const SHARED_CAPACITY = { optional: true, since: '1.38', gate: 'DRASharedConsumableCapacity' } as const;
+
+export const counter = shape(COUNTER, COUNTER_DESCRIPTION, {
   value: quantity(1, 'Amount of the counter.', { required: true }),
+  consumptionPolicy: message(
+    2,
+    capacityRequestPolicy,
+    'Policy for how much each request consumes. Alpha; dropped unless already in use.',
+    SHARED_CAPACITY,
+  ),
 });
 export type Counter = Infer<typeof counter>;
+
+const counterValueFrom = shape(
+  'io.k8s.api.resource.v1.CounterValueFrom',
+  'Takes an amount from the request of a claim.',
+  {
+    capacityName: text(1, 'Name of the requested capacity.', { required: true }),
+  },
+);
+
+/** Until 1.37, this is the same type as `counter`. */
+const counterRequirement = shape(
+  COUNTER,
+  COUNTER_DESCRIPTION,
+  {
+    value: quantity(1, 'Amount of the counter.', { required: true, omitted: true, optional: true }),
+    valueFrom: message(
+      2,
+      counterValueFrom,
+      'Source of the amount, instead of `value`. Alpha; dropped unless already in use.',
+      SHARED_CAPACITY,
+    ),
+  },
+  { later: { since: '1.38', name: `${COUNTER}Requirement`, required: [] } },
+);
+export type CounterRequirement = Infer<typeof counterRequirement>;
 
 export const deviceCounterConsumption = shape(
   'io.k8s.api.resource.v1.DeviceCounterConsumption',
   'Amounts that a device consumes from one counter set.',
   {
     counterSet: text(1, 'Name of the counter set to consume from.', { required: true }),
-    counters: map(2, counter, 'Amount consumed from each counter, by name.', { required: true, omitted: true }),
+    counters: map(2, counterRequirement, 'Amount consumed from each counter, by name.', {
+      required: true,
+      omitted: true,
+    }),
     compatibilityGroups: list(
       3,
       'string',

@@ -6,6 +6,7 @@ import {
   fieldRequired,
   fieldTooLong,
   fieldTooMany,
+  ratcheted,
 } from '../../errors.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
 import { isObject } from '../../scheme/json.ts';
@@ -13,7 +14,12 @@ import { isAmong, repeats } from '../../scheme/lists.ts';
 import { dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from '../../scheme/names.ts';
 import { serves } from '../gates/serving.ts';
 import { validateDeviceExpression } from './device-expressions.ts';
-import type { DeviceSelector, DeviceToleration, OpaqueDeviceConfiguration } from './device-selectors.ts';
+import {
+  type DeviceSelector,
+  type DeviceToleration,
+  NODE_OPERATIONS,
+  type OpaqueDeviceConfiguration,
+} from './device-selectors.ts';
 
 /** Rules that the kinds of dynamic resource allocation share. Source: Kubernetes pkg/apis/resource/validation. */
 
@@ -23,6 +29,7 @@ export const RESOURCE_LIMITS = {
   configs: 32,
   selectors: 32,
   alternatives: 8,
+  capacities: 32,
   /** Bytes of a CEL expression, and of the parameters of a driver. */
   expressionBytes: 10 * 1024,
   parameterBytes: 10 * 1024,
@@ -105,7 +112,7 @@ function validateIdentifier(id: string, field: string): readonly FieldError[] {
 export function validateAttributeName(name: string, field: string): readonly FieldError[] {
   const [first = '', second, ...more] = name.split('/');
   if (second === undefined) return validateIdentifier(first, field);
-  if (more.length > 0) return [];
+  if (more.length > 0) return [ratcheted(fieldInvalid(field, name, 'must not contain more than one slash'))];
   return [
     ...(first === '' ? [fieldInvalid(field, '', 'the domain must not be empty')] : validateDriverName(first, field)),
     ...(second === '' ? [fieldInvalid(field, '', 'the name must not be empty')] : validateIdentifier(second, field)),
@@ -196,4 +203,34 @@ export function validateBindingConditions(
   if (failures.length === 0 && conditions.length > 0)
     errors.push(fieldInvalid(bad, givenFailures, 'bindingFailureConditions are required to use bindingConditions'));
   return errors;
+}
+
+/** Validates an amount of a counter or capacity. A negative one would let other claims take more than there is. */
+export const validateAmount = (amount: string, field: string): readonly FieldError[] =>
+  amount.startsWith('-') ? [ratcheted(fieldInvalid(field, amount, 'must be greater than or equal to 0'))] : [];
+
+/** Validates the capacities that a claim requests or an allocation consumes. */
+export function validateCapacities(
+  amounts: Readonly<Record<string, string>> | undefined,
+  field: string,
+): readonly FieldError[] {
+  const entries = Object.entries(amounts ?? {});
+  const { capacities: most } = RESOURCE_LIMITS;
+  if (entries.length > most) return [ratcheted(fieldTooMany(field, entries.length, most))];
+  return entries.flatMap(([name, amount]) => validateAmount(amount, `${field}[${name}]`));
+}
+
+/** Validates `skipNodeOperations` of a slice or an allocation. */
+export function validateSkippedOperations(
+  skipped: readonly string[] | undefined,
+  field: string,
+): readonly FieldError[] {
+  if (skipped === undefined) return [];
+  const validateName: Validator<string> = (name, at) =>
+    NODE_OPERATIONS.includes(name) ? [] : [fieldNotSupported(at, name, NODE_OPERATIONS)];
+  const errors = validateList(skipped, -1, field, validateName, (name) => name);
+  const skipsCleanUp = skipped.includes('NodeUnprepareResources') || skipped.includes('*');
+  if (skipsCleanUp || !skipped.includes('NodePrepareResources')) return errors;
+  const why = 'NodePrepareResources cannot be skipped unless NodeUnprepareResources is also skipped';
+  return [...errors, fieldInvalid(field, skipped, why)];
 }

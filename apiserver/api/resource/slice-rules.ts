@@ -1,15 +1,22 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong, ratcheted } from '../../errors.ts';
 import { emptyAt } from '../../scheme/empty-lists.ts';
 import { labelValue, subdomainName } from '../../scheme/names.ts';
-import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../../scheme/quantity.ts';
+import {
+  addQuantities,
+  compareQuantities,
+  formatQuantity,
+  parseQuantity,
+  type Quantity,
+} from '../../scheme/quantity.ts';
 import { validateNodeSelector } from '../core/selector-rules.ts';
-import { nodeSelectorTerm } from '../core/selectors.ts';
+import { type NodeSelector, nodeSelectorTerm } from '../core/selectors.ts';
+import { serves } from '../gates/serving.ts';
 import { goForm } from '../meta/go-form.ts';
 import { immutable, same } from '../meta/rules.ts';
 import type { DeviceTaint } from './device-selectors.ts';
 import type {
   CapacityRequestPolicy,
-  Counter,
+  CounterRequirement,
   Device,
   DeviceAttribute,
   DeviceCapacity,
@@ -18,6 +25,7 @@ import type {
   ResourceSliceSpec,
 } from './resource-slice.ts';
 import {
+  validateAmount,
   validateAttributeName,
   validateBindingConditions,
   validateDriverName,
@@ -26,6 +34,7 @@ import {
   validateList,
   validatePoolName,
   validateQualified,
+  validateSkippedOperations,
 } from './rules.ts';
 
 /** The devices of a node or pool. Source: Kubernetes pkg/apis/resource/validation. */
@@ -88,6 +97,7 @@ export function validateSlice({ spec }: ResourceSlice, old?: ResourceSlice): rea
       ],
       ({ name }) => name,
     ),
+    ...validateSkippedOperations(spec.skipNodeOperations, 'spec.skipNodeOperations'),
   ];
 }
 
@@ -111,15 +121,7 @@ function validateNodes(spec: ResourceSliceSpec): readonly FieldError[] {
   else if (nodeName !== undefined) errors.push(...validateNodeName(nodeName, 'spec.nodeName'));
   if (nodeSelector !== undefined) {
     errors.push(...validateNodeSelector(nodeSelector, 'spec.nodeSelector'));
-    const terms = nodeSelector.nodeSelectorTerms ?? [];
-    if (terms.length !== 1)
-      errors.push(
-        fieldInvalid(
-          'spec.nodeSelector.nodeSelectorTerms',
-          goForm(terms, { items: nodeSelectorTerm }),
-          'must have exactly one node selector term',
-        ),
-      );
+    errors.push(...validateSingleTerm(nodeSelector, 'spec.nodeSelector'));
   }
   errors.push(...trueOrUnset({ allNodes, perDeviceNodeSelection }, 'spec'));
   const set = Object.entries({ nodeName, nodeSelector, allNodes, perDeviceNodeSelection })
@@ -129,6 +131,12 @@ function validateNodes(spec: ResourceSliceSpec): readonly FieldError[] {
   if (set.length === 0) errors.push(fieldRequired('spec', why));
   if (set.length > 1) errors.push(fieldInvalid('spec', `{${set.join(', ')}}`, `${why}, but multiple fields are set`));
   return errors;
+}
+
+function validateSingleTerm({ nodeSelectorTerms }: NodeSelector, field: string): readonly FieldError[] {
+  if (nodeSelectorTerms?.length === 1) return [];
+  const terms = goForm(nodeSelectorTerms ?? [], { items: nodeSelectorTerm });
+  return [fieldInvalid(`${field}.nodeSelectorTerms`, terms, 'must have exactly one node selector term')];
 }
 
 const trueOrUnset = (flags: Readonly<Record<string, boolean | undefined>>, field: string): readonly FieldError[] =>
@@ -263,7 +271,10 @@ function validateChoices(policy: CapacityRequestPolicy, choices: readonly string
       at,
       (choice, where) =>
         less(most, choice) ? [fieldInvalid(where, choice, `option is larger than capacity value: ${most}`)] : [],
-      (choice) => String((amount(choice).nanos + 999_999_999n) / 1_000_000_000n),
+      (choice) =>
+        serves({ gate: 'DRAFractionalCapacityRange' })
+          ? formatQuantity({ ...amount(choice), format: 'decimal' })
+          : String((amount(choice).nanos + 999_999_999n) / 1_000_000_000n),
     ),
   );
   if (!choices.some((choice) => compareQuantities(amount(choice), amount(chosen)) === 0))
@@ -292,6 +303,8 @@ function validateRange({ default: chosen, validRange }: CapacityRequestPolicy, m
     if (less(most, max)) wrong('max', max, `max is larger than capacity value: ${most}`);
     if (less(max, chosen)) wrong('max', chosen, `default is more than max: ${max}`);
   }
+  if (serves({ gate: 'DRAFractionalCapacityRange' }))
+    errors.push(...validateFractions({ default: chosen, min, max, step }, at));
   if (step === undefined) return errors;
   if (compareQuantities(addQuantities(amount(min), amount(step)), amount(most)) > 0)
     wrong('step', step, `one step ${step} is larger than capacity value: ${most}`);
@@ -303,6 +316,16 @@ function validateRange({ default: chosen, validRange }: CapacityRequestPolicy, m
   return errors;
 }
 
+/** If a range has a fraction, allocators compute with all of its parts as 64-bit numbers of thousandths. */
+function validateFractions(parts: Readonly<Record<string, string | undefined>>, field: string): readonly FieldError[] {
+  if (Object.values(parts).every((value = '0') => amount(value).nanos % 1_000_000_000n === 0n)) return [];
+  return Object.entries(parts)
+    .filter(([, value = '0']) => amount(value).nanos % 1_000_000n !== 0n || less(`${MAX_INT64}m`, value))
+    .map(([part, value]) =>
+      ratcheted(fieldInvalid(`${field}.${part}`, value, 'value cannot be represented as a milli value')),
+    );
+}
+
 /** Validates the taint of a device, in a ResourceSlice or a DeviceTaintRule. */
 export function validateTaint({ key, value = '', effect }: DeviceTaint, field: string): readonly FieldError[] {
   return [
@@ -312,10 +335,18 @@ export function validateTaint({ key, value = '', effect }: DeviceTaint, field: s
   ];
 }
 
-function validateCounters(counters: Readonly<Record<string, Counter>> | undefined, field: string) {
-  const names = Object.keys(counters ?? {});
-  if (names.length === 0) return [fieldRequired(field, '')];
-  return validateList(names, LIMITS.countersPerSet, field, (name) => validateLabelText(name, field));
+function validateCounters(counters: Readonly<Record<string, CounterRequirement>> | undefined, field: string) {
+  const entries = Object.entries(counters ?? {});
+  if (entries.length === 0) return [fieldRequired(field, '')];
+  return validateList(entries, LIMITS.countersPerSet, field, ([name, counter]) => [
+    ...validateLabelText(name, field),
+    ...validateCounter(counter, `${field}[${name}]`),
+  ]);
+}
+
+function validateCounter({ value, valueFrom }: CounterRequirement, field: string): readonly FieldError[] {
+  if (value !== undefined) return validateAmount(value, `${field}.value`);
+  return valueFrom === undefined ? [fieldInvalid(field, '', 'must specify one of: `value`, `valueFrom`')] : [];
 }
 
 function validateDeviceNodes(device: Device, field: string, choosesNodes: boolean): readonly FieldError[] {
@@ -330,6 +361,8 @@ function validateDeviceNodes(device: Device, field: string, choosesNodes: boolea
   if (nodeName === '') errors.push(fieldInvalid(`${field}.nodeName`, '', 'must not be empty'));
   else if (nodeName !== undefined) errors.push(...validateNodeName(nodeName, `${field}.nodeName`));
   if (nodeSelector !== undefined) errors.push(...validateNodeSelector(nodeSelector, `${field}.nodeSelector`));
+  if (nodeSelector?.nodeSelectorTerms?.length)
+    errors.push(...validateSingleTerm(nodeSelector, `${field}.nodeSelector`).map(ratcheted));
   errors.push(...trueOrUnset({ allNodes }, field));
   const set = Object.entries({ nodeName, nodeSelector, allNodes })
     .filter(([, value]) => value !== undefined && value !== '' && value !== false)

@@ -124,7 +124,11 @@ export const csiDrivers = defineKind(csiDriver, {
   validate: ({ spec }) => validateDriver(spec),
   validateUpdate: ({ spec }, old) => [
     ...validateDriver(spec),
-    ...immutable(spec.attachRequired, old.spec.attachRequired, 'spec.attachedRequired'),
+    ...immutable(
+      spec.attachRequired,
+      old.spec.attachRequired,
+      serves({ since: '1.38' }) ? 'spec.attachRequired' : 'spec.attachedRequired',
+    ),
     ...immutable(spec.volumeLifecycleModes, old.spec.volumeLifecycleModes, 'spec.volumeLifecycleModes'),
   ],
   warnings: ({ spec }, old) => {

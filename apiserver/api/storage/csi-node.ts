@@ -35,6 +35,15 @@ export const csiNodeDriver = shape('io.k8s.api.storage.v1.CSINodeDriver', 'A CSI
 });
 export type CSINodeDriver = Infer<typeof csiNodeDriver>;
 
+const driverRegistration = shape(
+  'io.k8s.api.storage.v1.CSINodeDriverRegistration',
+  'A driver that has registered with the kubelet.',
+  {
+    name: text(1, 'Name of the CSI driver.', { required: true }),
+    nodeID: text(2, "The driver's identifier of the node.", { required: true }),
+  },
+);
+
 export const csiNodeSpec = shape('io.k8s.api.storage.v1.CSINodeSpec', 'Desired state of a CSINode.', {
   drivers: list(1, csiNodeDriver, 'CSI drivers that are installed on the node, one entry for each.', {
     required: true,
@@ -42,6 +51,12 @@ export const csiNodeSpec = shape('io.k8s.api.storage.v1.CSINodeSpec', 'Desired s
     listMapKeys: ['name'],
     merge: 'name',
   }),
+  driverRegistrations: list(
+    2,
+    driverRegistration,
+    'Drivers whose controller completes their entry in `drivers`. Alpha; dropped unless already in use.',
+    { listType: 'map', listMapKeys: ['name'], merge: 'name', since: '1.38', gate: 'CSIControllerGetNodeInfo' },
+  ),
 });
 export type CSINodeSpec = Infer<typeof csiNodeSpec>;
 

@@ -227,34 +227,38 @@ export const GATE_BEHAVIOR: readonly Row[] = [
   }),
   ...all(
     'nodes',
-    `AllowServiceExternalIPs ClusterTrustBundleProjection ContainerCheckpoint ContainerRestartRules
-    CPUManagerPolicyBetaOptions CPUManagerPolicyOptions CSIServiceAccountTokenSecrets CustomCPUCFSQuotaPeriod
-    DisableCPUQuotaWithExclusiveCPUs DisableNodeKubeProxyVersion EnvFiles ExecProbeTimeout GracefulNodeShutdown
-    GracefulNodeShutdownBasedOnPodPriority HostnameOverride HugepageAwareEviction ImageMaximumGCAge ImageVolume
-    KubeletCgroupDriverFromCRI KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages KubeletFineGrainedAuthz
-    KubeletInUserNamespace KubeletPodResourcesDynamicResources KubeletPodResourcesGet
-    KubeletPodResourcesListUseActivePods KubeletPSI KubeletSeparateDiskGC KubeletTracing KubeProxyIPVS
-    LoadBalancerIPMode MemoryManager MemoryQoS NFTablesNetlink NFTablesProxyMode NodeLogQuery NodeSwap
-    PLEGOnDemandRelist PodLevelResourcesFixKubeletQOSClass PodLifecycleSleepAction PodLifecycleSleepActionAllowZero
+    `AllowServiceExternalIPs AtomicWriteVolumeUserFields ClusterTrustBundleProjection ContainerCheckpoint
+    ContainerRestartRules ContainerStopSignals CPUManagerPolicyBetaOptions CPUManagerPolicyOptions
+    CSIServiceAccountTokenSecrets CustomCPUCFSQuotaPeriod DisableCPUQuotaWithExclusiveCPUs DisableNodeKubeProxyVersion
+    EnvFiles ExecProbeTimeout GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority GRPCContainerProbeTLS
+    H2CContainerProbe HostnameOverride HugepageAwareEviction ImageMaximumGCAge ImageVolume KubeletCgroupDriverFromCRI
+    KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages KubeletFineGrainedAuthz KubeletInUserNamespace
+    KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods KubeletPSI
+    KubeletSeparateDiskGC KubeletTracing KubeProxyIPVS KubeProxyNFTablesLocalhostNodePorts LoadBalancerIPMode
+    MemoryManager MemoryQoS NFTablesNetlink NFTablesProxyMode NodeLogQuery NodeSwap PLEGOnDemandRelist
+    PodLevelResourcesFixKubeletQOSClass PodLifecycleSleepAction PodLifecycleSleepActionAllowZero
     PodReadyToStartContainersCondition PodsAPI PreventStaticPodAPIReferences RecursiveReadOnlyMounts
     RelaxedDNSSearchValidation RelaxedEnvironmentVariableValidation ReloadKubeletClientCAFile
     ReloadKubeletServerCertificateFile ResourceHealthStatus ResourceHealthStatusMessage
     RestartAllContainersOnContainerExits RotateKubeletServerCertificate SELinuxChangePolicy SELinuxMount
     SELinuxMountReadWriteOncePod SizeMemoryBackedVolumes SupplementalGroupsPolicy SystemdWatchdog
-    TopologyManagerPolicyBetaOptions TopologyManagerPolicyOptions WindowsGracefulNodeShutdown WinDSR WinOverlay`,
+    TopologyManagerPolicyBetaOptions TopologyManagerPolicyOptions WindowsCPUAndMemoryAffinity
+    WindowsGracefulNodeShutdown WinDSR WinOverlay`,
   ),
   ...all(
     'internals',
-    `AtomicFIFO BtreeWatchCache ClientsAllowCARotation ClientsAllowTLSCacheGC ConcurrentWatchObjectDecode
-    ConsistentListFromCache ContextualLogging DeclarativeValidation DeclarativeValidationBeta
+    `AllocatorPoolBufferCap AtomicFIFO BtreeWatchCache ClientsAllowCARotation ClientsAllowConnectionPool
+    ClientsAllowConnectionPoolFailureAvoidance ClientsAllowTLSCacheGC ConcurrentWatchObjectDecode
+    ConsistentGetFromCache ConsistentListFromCache ContextualLogging DeclarativeValidation DeclarativeValidationBeta
     DetectCacheInconsistency DisableAllocatorDualWrite EtcdRangeStream HPAOptimizedSelectorStore
     InformerResourceVersion InOrderInformers InOrderInformersBatchProcess ListFromCacheSnapshot LoggingBetaOptions
-    NodeControllerLeaseCircuitBreaker OpportunisticBatching ResilientWatchCacheInitialization
-    SchedulerAsyncPreemption SchedulerPopFromBackoffQ SchedulerQueueingHints SizeBasedListCostEstimate
-    StaleControllerConsistencyDaemonSet StaleControllerConsistencyHPA StaleControllerConsistencyJob
-    StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet StorageNamespaceIndex
-    StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf UnlockWhileProcessingFIFO
-    WatchCacheInitializationPostStartHook WatchListClient WebhookRoundTripLoadBalancing`,
+    NodeControllerLeaseCircuitBreaker OpenAPIV2LazyBuild OpportunisticBatching ResilientWatchCacheInitialization
+    SchedulerAsyncPreemption SchedulerPopFromBackoffQ SchedulerPreQueueingHints SchedulerQueueingHints
+    SizeBasedListCostEstimate StaleControllerConsistencyDaemonSet StaleControllerConsistencyHPA
+    StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet
+    StorageNamespaceIndex StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf
+    UnlockWhileProcessingFIFO WatchCacheInitializationPostStartHook WatchCacheStallResume
+    WatchFromStorageWithoutPrevKV WatchListClient WatchListClientConcurrentDecoding WebhookRoundTripLoadBalancing`,
   ),
   ...Object.keys(MISSING_FEATURES)
     .filter((name) => ALL_GATES.has(name))

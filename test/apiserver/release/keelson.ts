@@ -58,7 +58,7 @@ export function keelsonAt(release: Release): Inventory {
 function addType(inventory: Inventory, schema: Schema): string | undefined {
   const { name, items, additionalProperties: values, properties = {} } = schema;
   if (name === undefined) {
-    const element = items ?? values;
+    const element = items ?? values ?? schema.lazy?.();
     return typeof element === 'object' ? addType(inventory, element) : undefined;
   }
   if (inventory.types.has(name)) return name;

@@ -1,4 +1,4 @@
-import type { CapacityRequirements } from '../../../apiserver/api/resource/resource-claim.ts';
+import type { CapacityRequirements } from '../../../apiserver/api/resource/device-selectors.ts';
 import type { DeviceCapacity } from '../../../apiserver/api/resource/resource-slice.ts';
 import { formatQuantity, parseQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { lookUp, type Offer } from './pools.ts';

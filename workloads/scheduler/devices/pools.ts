@@ -1,7 +1,7 @@
 import type { DeviceTaint } from '../../../apiserver/api/resource/device-selectors.ts';
 import type { DeviceTaintRule } from '../../../apiserver/api/resource/device-taint-rule.ts';
 import type {
-  Counter,
+  CounterRequirement,
   Device,
   ResourceSlice,
   ResourceSliceSpec,
@@ -45,9 +45,9 @@ export function poolsOf(slices: readonly ResourceSlice[], rules: readonly Device
 function poolOf(all: readonly ResourceSliceSpec[], rules: readonly DeviceTaintRule[]): Pool {
   const { driver, pool } = all.reduce((a, b) => (b.pool.generation > a.pool.generation ? b : a));
   const specs = all.filter((spec) => spec.pool.generation === pool.generation);
-  const amounts = (set: string, counters: Readonly<Record<string, Counter>> = {}) =>
+  const amounts = (set: string, counters: Readonly<Record<string, CounterRequirement>> = {}) =>
     Object.entries(counters).map(
-      ([name, { value }]) => [`${driver} ${pool.name} ${set} ${name}`, amountOf(value)] as const,
+      ([name, { value = '0' }]) => [`${driver} ${pool.name} ${set} ${name}`, amountOf(value)] as const,
     );
   const sets = specs.flatMap(({ sharedCounters = [] }) => sharedCounters);
   const counters = new Map<string, number>(sets.flatMap((set) => amounts(set.name, set.counters)));

@@ -46,7 +46,7 @@ export function validateContainers(pod: Surroundings, field: string): Errors {
     return [
       ...validateContainer(container, pod, place),
       ...(isRepeated ? [fieldDuplicate(`${place}.name`, name)] : []),
-      ...(lifecycle === undefined ? [] : validateLifecycle(lifecycle, grace, `${place}.lifecycle`)),
+      ...(lifecycle === undefined ? [] : validateLifecycle(lifecycle, pod.spec, `${place}.lifecycle`)),
       ...validateProbes(container, grace, place),
       ...validateRestartRules(container, place),
     ];
@@ -76,7 +76,7 @@ const validateSidecar = (container: Container, { spec }: Surroundings, field: st
   const { terminationGracePeriodSeconds: grace } = spec;
   const { lifecycle } = container;
   return [
-    ...(lifecycle === undefined ? [] : validateLifecycle(lifecycle, grace, `${field}.lifecycle`)),
+    ...(lifecycle === undefined ? [] : validateLifecycle(lifecycle, spec, `${field}.lifecycle`)),
     ...validateProbes(container, grace, field),
   ];
 };

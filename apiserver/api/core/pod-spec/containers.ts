@@ -256,6 +256,11 @@ export const containerFields = fields({
     "Security settings of a container. They override the corresponding settings in the Pod's `securityContext`.",
     { optional: true },
   ),
+  hostCgroupNamespace: bool(
+    26,
+    "Whether the container is in the host's cgroup namespace. Alpha; dropped unless already in use.",
+    { optional: true, since: '1.38', gate: 'CgroupNamespacesSupport' },
+  ),
   stdin: bool(16, 'Whether to keep standard input open so that clients can attach to it. Defaults to false.'),
   stdinOnce: bool(
     17,

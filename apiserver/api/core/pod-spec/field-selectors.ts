@@ -32,15 +32,11 @@ const OWNER = { optional: true, since: '1.37', gate: 'AtomicWriteVolumeUserField
 
 /** Returns the field `user` of a projected file. */
 export const fileUser = (number: number) =>
-  int64(
-    number,
-    "User ID that owns the file. Defaults to the volume's `defaultUser`. Alpha; dropped unless already in use.",
-    OWNER,
-  );
+  int64(number, "User ID that owns the file. Defaults to the volume's `defaultUser`. Needs Kubernetes 1.38.", OWNER);
 
 /** Returns the field `defaultUser` of a volume of projected files. */
 export const defaultFileUser = (number: number) =>
-  int64(number, 'User ID that owns the files that set no `user`. Alpha; dropped unless already in use.', OWNER);
+  int64(number, 'User ID that owns the files that set no `user`. Needs Kubernetes 1.38.', OWNER);
 
 export const keyToPath = shape(
   'io.k8s.api.core.v1.KeyToPath',

@@ -319,6 +319,12 @@ export const podSpec = shape(
       'Programs that act on requests to evict the Pod. Alpha; dropped unless already in use.',
       { listType: 'map', listMapKeys: ['name'], merge: 'name', since: '1.37', gate: 'EvictionRequestAPI' },
     ),
+    podNetwork: text(45, 'Default, or Isolated for only a loopback interface. Alpha; rejected unless already in use.', {
+      optional: true,
+      enum: ['Default', 'Isolated'],
+      since: '1.38',
+      gate: 'NetworkIsolatedPods',
+    }),
   },
 );
 export type PodSpec = Infer<typeof podSpec>;

@@ -1,9 +1,18 @@
-import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../../../errors.ts';
+import {
+  type FieldError,
+  fieldForbidden,
+  fieldInvalid,
+  fieldNotSupported,
+  fieldRequired,
+  ratcheted,
+} from '../../../errors.ts';
 import { portNumber, portNumberOrName } from '../../meta/ports.ts';
 import { nonNegative } from '../../meta/rules.ts';
 import { requiredText } from '../volume-source-rules.ts';
 import type { Container } from './containers.ts';
-import type { HTTPGetAction, Lifecycle, LifecycleHandler, Probe } from './probes.ts';
+import type { PodSpec } from './pod-spec.ts';
+import type { GRPCAction, HTTPGetAction, Lifecycle, LifecycleHandler, Probe } from './probes.ts';
+import { STOP_SIGNALS } from './stop-signals.ts';
 import type { Errors } from './text-rules.ts';
 
 /**
@@ -63,9 +72,9 @@ function validateHandler(
   const { exec, httpGet, tcpSocket, grpc, sleep } = handler;
   const validators: readonly (readonly [name: string, validator: ((place: string) => Errors) | undefined])[] = [
     ['exec', exec && ((place) => ((exec.command ?? []).length === 0 ? [fieldRequired(`${place}.command`, '')] : []))],
-    ['httpGet', httpGet && ((place) => validateHttpGet(httpGet, place))],
+    ['httpGet', httpGet && ((place) => [...validateHttpGet(httpGet, place), ...validateProtocol(httpGet, place)])],
     ['tcpSocket', tcpSocket && ((place) => portNumberOrName(tcpSocket.port, `${place}.port`))],
-    ['grpc', grpc && ((place) => portNumber(grpc.port, `${place}.port`))],
+    ['grpc', grpc && ((place) => validateGrpc(grpc, place))],
     ['sleep', sleep && ((place) => validateSleep(sleep.seconds, graceSeconds, place))],
   ];
   const given = validators.filter(([, validator]) => validator !== undefined);
@@ -89,6 +98,20 @@ const validateHttpGet = ({ path, port, scheme = '', httpHeaders = [] }: HTTPGetA
     .map(({ name }) => fieldInvalid(`${field}.httpHeaders`, name, HEADER_NAME)),
 ];
 
+function validateProtocol({ protocol = 'HTTP1', scheme, host }: HTTPGetAction, field: string): Errors {
+  if (protocol === 'HTTP1') return [];
+  if (protocol !== 'HTTP2') return [fieldNotSupported(`${field}.protocol`, protocol, ['HTTP1', 'HTTP2'])];
+  if (scheme !== 'HTTP') return [fieldInvalid(`${field}.protocol`, protocol, 'is only supported with HTTP (H2C)')];
+  return host ? [fieldInvalid(`${field}.host`, host, 'must be empty when `protocol` is "HTTP2"')] : [];
+}
+
+const GRPC_MODES = ['Plaintext', 'TLS'];
+
+const validateGrpc = ({ port, mode = 'Plaintext' }: GRPCAction, field: string): Errors => [
+  ...portNumber(port, `${field}.port`),
+  ...(GRPC_MODES.includes(mode) ? [] : [fieldNotSupported(`${field}.mode`, mode, GRPC_MODES)]),
+];
+
 function validateSleep(seconds: number, graceSeconds: number | undefined, field: string): Errors {
   if (graceSeconds === undefined || (seconds >= 0 && seconds <= graceSeconds)) return [];
   const why = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
@@ -96,12 +119,25 @@ function validateSleep(seconds: number, graceSeconds: number | undefined, field:
 }
 
 export function validateLifecycle(
-  { postStart, preStop }: Lifecycle,
-  graceSeconds: number | undefined,
+  { postStart, preStop, stopSignal }: Lifecycle,
+  { terminationGracePeriodSeconds: graceSeconds, os }: PodSpec,
   field: string,
 ): Errors {
   const errors: FieldError[] = [];
   if (postStart !== undefined) errors.push(...validateHandler(postStart, graceSeconds, `${field}.postStart`));
   if (preStop !== undefined) errors.push(...validateHandler(preStop, graceSeconds, `${field}.preStop`));
+  if (stopSignal !== undefined)
+    errors.push(...validateStopSignal(stopSignal, os?.name, `${field}.stopSignal`).map(ratcheted));
   return errors;
+}
+
+const SIGNALS_BY_OS = new Map([
+  ['linux', STOP_SIGNALS],
+  ['windows', ['SIGKILL', 'SIGTERM']],
+]);
+
+function validateStopSignal(signal: string, os: string | undefined, field: string): Errors {
+  if (os === undefined) return [fieldForbidden(field, 'may not be set for containers with empty `spec.os.name`')];
+  const known = SIGNALS_BY_OS.get(os);
+  return known === undefined || known.includes(signal) ? [] : [fieldNotSupported(field, signal, known.toSorted())];
 }

@@ -33,7 +33,7 @@ export const httpGetAction = shape('io.k8s.api.core.v1.HTTPGetAction', 'An HTTP 
   host: text(3, "Host to connect to. Defaults to the Pod's IP address."),
   scheme: text(4, 'Scheme of the request: HTTP or HTTPS. Defaults to HTTP.', { enum: ['HTTP', 'HTTPS'] }),
   httpHeaders: list(5, httpHeader, 'Custom headers to send. A name may be repeated.', { listType: 'atomic' }),
-  protocol: text(6, 'Protocol of the request: HTTP1, or HTTP2 without TLS. Alpha; dropped unless already in use.', {
+  protocol: text(6, 'Protocol of the request: HTTP1, or HTTP2 without TLS. Needs Kubernetes 1.38.', {
     optional: true,
     enum: ['HTTP1', 'HTTP2'],
     since: '1.37',
@@ -57,7 +57,7 @@ export const grpcAction = shape('io.k8s.api.core.v1.GRPCAction', 'The port and s
     "Service name to send in the health check request. If empty, the server's overall health is checked.",
     { written: true, optional: true, default: '' },
   ),
-  mode: text(3, 'Transport: Plaintext, or TLS without verification. Alpha; dropped unless already in use.', {
+  mode: text(3, 'Transport: Plaintext, or TLS without verification. Needs Kubernetes 1.38.', {
     optional: true,
     enum: ['Plaintext', 'TLS'],
     since: '1.37',
@@ -162,7 +162,7 @@ export const lifecycle = shape(
     stopSignal: text(
       3,
       'Signal that stops the container, instead of the one that the image or runtime defines. ' +
-        'Alpha; dropped unless already in use.',
+        'Needs Kubernetes 1.38.',
       { optional: true, enum: STOP_SIGNALS, gate: 'ContainerStopSignals' },
     ),
   },

@@ -4,7 +4,7 @@ import { validatePodCertificate, validateTrustBundle } from './certificate-rules
 import { validateFieldRef, validateResourceRef } from './env-rules.ts';
 import type { KeyToPath } from './field-selectors.ts';
 import type { DownwardAPIVolumeFile, ServiceAccountTokenProjection, VolumeProjection } from './projections.ts';
-import { type Errors, fileMode, filePath } from './text-rules.ts';
+import { type Errors, fileMode, filePath, unixId } from './text-rules.ts';
 import type { DownwardAPIVolumeSource, ProjectedVolumeSource } from './volumes.ts';
 
 /**
@@ -13,21 +13,26 @@ import type { DownwardAPIVolumeSource, ProjectedVolumeSource } from './volumes.t
  */
 
 export const validateItems = (items: readonly KeyToPath[], field: string): Errors =>
-  items.flatMap(({ key, path, mode }, i) => [
+  items.flatMap(({ key, path, mode, user }, i) => [
     ...requiredText(key, `${field}[${i}].key`),
     ...requiredText(path, `${field}[${i}].path`),
     ...filePath(path, `${field}[${i}].path`),
     ...fileMode(mode, `${field}[${i}].mode`),
+    ...unixId(user, `${field}[${i}].user`),
   ]);
 
 const FILE_FIELDS = ['metadata.annotations', 'metadata.labels', 'metadata.name', 'metadata.namespace', 'metadata.uid'];
 
-export const validateDownwardApi = ({ defaultMode, items = [] }: DownwardAPIVolumeSource, field: string): Errors => [
+export const validateDownwardApi = (
+  { defaultMode, defaultUser, items = [] }: DownwardAPIVolumeSource,
+  field: string,
+): Errors => [
   ...fileMode(defaultMode, `${field}.defaultMode`),
+  ...unixId(defaultUser, `${field}.defaultUser`),
   ...items.flatMap((file) => validateFile(file, field)),
 ];
 
-function validateFile({ path, fieldRef, resourceFieldRef, mode }: DownwardAPIVolumeFile, field: string): Errors {
+function validateFile({ path, fieldRef, resourceFieldRef, mode, user }: DownwardAPIVolumeFile, field: string): Errors {
   const errors: FieldError[] = [...requiredText(path, `${field}.path`), ...filePath(path, `${field}.path`)];
   if (fieldRef !== undefined) {
     errors.push(...validateFieldRef(fieldRef, FILE_FIELDS, `${field}.fieldRef`));
@@ -36,11 +41,11 @@ function validateFile({ path, fieldRef, resourceFieldRef, mode }: DownwardAPIVol
   } else if (resourceFieldRef !== undefined)
     errors.push(...validateResourceRef(resourceFieldRef, `${field}.resourceFieldRef`, { inVolume: true }));
   else errors.push(fieldRequired(field, 'one of fieldRef and resourceFieldRef is required'));
-  return [...errors, ...fileMode(mode, `${field}.mode`)];
+  return [...errors, ...fileMode(mode, `${field}.mode`), ...unixId(user, `${field}.user`)];
 }
 
 /** Validates a projected volume, in which no two files may have the same path. */
-export function validateProjected({ defaultMode, sources }: ProjectedVolumeSource, field: string): Errors {
+export function validateProjected({ defaultMode, defaultUser, sources }: ProjectedVolumeSource, field: string): Errors {
   const paths = new Set<string>();
   const once = (path: string, shown: string): Errors => {
     if (path === '') return [];
@@ -50,6 +55,7 @@ export function validateProjected({ defaultMode, sources }: ProjectedVolumeSourc
   };
   return [
     ...fileMode(defaultMode, `${field}.defaultMode`),
+    ...unixId(defaultUser, `${field}.defaultUser`),
     ...(sources ?? []).flatMap((source, i) =>
       validateProjection(source, { field, place: `${field}.sources[${i}]`, once }),
     ),
@@ -96,6 +102,9 @@ function validateProjection(source: VolumeProjection, context: ProjectionContext
       : validateToken(serviceAccountToken, field, `${place}.serviceAccountToken`)),
     ...(clusterTrustBundle ? validateTrustBundle(clusterTrustBundle, `${place}.clusterTrustBundle`, claim) : []),
     ...(podCertificate ? validatePodCertificate(podCertificate, `${place}.podCertificate`, claim) : []),
+    ...Object.entries({ serviceAccountToken, clusterTrustBundle, podCertificate }).flatMap(([kind, one]) =>
+      unixId(one?.user, `${place}.${kind}.user`),
+    ),
     ...(kinds > 1 ? [fieldForbidden(place, 'may not specify more than 1 volume type per source')] : []),
   ];
 }

@@ -7,6 +7,7 @@ const RATCHETED_FIELDS = [
   /spec\.topologySpreadConstraints\[\d+\](\.labelSelector|\[)/,
   /spec\.tolerations\[\d+\]\.operator$/,
   /spec\.volumes\[\d+\]\.(projected\.path|image\.reference)$/,
+  /\.(seccompProfile\.type|podCertificate\.keyType)$/,
   /spec\.securityContext\.(seLinuxChangePolicy|sysctls\[\d+\]\.name)$/,
 ];
 

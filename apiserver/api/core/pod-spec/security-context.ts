@@ -39,6 +39,23 @@ export const windowsSecurityContextOptions = shape(
 );
 export type WindowsSecurityContextOptions = Infer<typeof windowsSecurityContextOptions>;
 
+const ociBaseProfile = shape(
+  'io.k8s.api.core.v1.SecurityProfileOCIBase',
+  'A profile that limits one from a registry.',
+  {
+    type: text(1, 'Source of the profile: RuntimeDefault or Localhost.', {
+      required: true,
+      enum: ['Localhost', 'RuntimeDefault'],
+    }),
+    localhostProfile: text(2, "Path of the profile, relative to the kubelet's seccomp directory.", { optional: true }),
+  },
+);
+
+const ociProfile = shape('io.k8s.api.core.v1.SecurityProfileOCI', 'A security profile in an OCI registry.', {
+  ref: text(1, 'Reference to the profile, with its registry and digest.', { required: true }),
+  baseProfile: message(2, ociBaseProfile, 'Profile that must also permit each operation.', { optional: true }),
+});
+
 export const seccompProfile = shape('io.k8s.api.core.v1.SeccompProfile', 'Selects a seccomp profile by its source.', {
   type: text(
     1,
@@ -52,6 +69,11 @@ export const seccompProfile = shape('io.k8s.api.core.v1.SeccompProfile', 'Select
       'Required when `type` is Localhost, and forbidden otherwise.',
     { optional: true },
   ),
+  oci: message(3, ociProfile, 'Profile from a registry, if `type` is OCI. Alpha; dropped unless already in use.', {
+    optional: true,
+    since: '1.38',
+    gate: 'SecurityProfileOCI',
+  }),
 });
 export type SeccompProfile = Infer<typeof seccompProfile>;
 
@@ -73,6 +95,10 @@ export const appArmorProfile = shape(
   },
 );
 export type AppArmorProfile = Infer<typeof appArmorProfile>;
+
+const cgroupOptions = shape('io.k8s.api.core.v1.CgroupOptions', "A container's access to its cgroup.", {
+  mountMode: text(1, 'Mode of the mount: ReadOnly or ReadWrite.', { optional: true, enum: ['ReadOnly', 'ReadWrite'] }),
+});
 
 export const securityContext = shape(
   'io.k8s.api.core.v1.SecurityContext',
@@ -133,6 +159,12 @@ export const securityContext = shape(
       { optional: true },
     ),
     appArmorProfile: message(12, appArmorProfile, 'AppArmor profile that confines a container.', { optional: true }),
+    cgroupOptions: message(
+      13,
+      cgroupOptions,
+      'Access to the cgroup file system. Alpha; dropped unless already in use.',
+      { optional: true, since: '1.38', gate: 'CgroupOptions' },
+    ),
   },
 );
 export type SecurityContext = Infer<typeof securityContext>;

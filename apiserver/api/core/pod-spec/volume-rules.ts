@@ -25,7 +25,7 @@ import {
 import { validatePullPolicy } from './container-rules.ts';
 import type { Volumes } from './mount-rules.ts';
 import { validateDownwardApi, validateItems, validateProjected } from './projection-rules.ts';
-import { descendingPath, type Errors, fileMode, label } from './text-rules.ts';
+import { descendingPath, type Errors, fileMode, label, unixId } from './text-rules.ts';
 import type { CSIVolumeSource, FlexVolumeSource, ISCSIVolumeSource, StorageOSVolumeSource, Volume } from './volumes.ts';
 
 /** The context of a volume. The Pods of a template have no names yet. */
@@ -106,11 +106,14 @@ const needsMonitors = ({ monitors }: { readonly monitors: readonly string[] | nu
 
 /** In the order in which kube-apiserver checks them; the first one that is set is used. */
 const SOURCES: readonly Row[] = [
-  row('emptyDir', ({ sizeLimit }, field) =>
-    quantityOf(sizeLimit).nanos < 0n
+  row('emptyDir', ({ sizeLimit, mode = 0 }, field) => [
+    ...(quantityOf(sizeLimit).nanos < 0n
       ? [fieldForbidden(`${field}.sizeLimit`, 'SizeLimit field must be a valid resource quantity')]
-      : [],
-  ),
+      : []),
+    ...(mode < 0 || mode > 0o1777
+      ? [fieldInvalid(`${field}.mode`, mode, 'must be a number between 0 and 01777 (octal), both inclusive')]
+      : []),
+  ]),
   row('hostPath', validateHostPath),
   row('gitRepo', ({ repository, directory = '' }, field) => [
     ...requiredText(repository, `${field}.repository`),
@@ -118,9 +121,10 @@ const SOURCES: readonly Row[] = [
   ]),
   row('gcePersistentDisk', validateGceDisk, { validatedAs: 'persistentDisk' }),
   row('awsElasticBlockStore', validateAwsDisk),
-  row('secret', ({ secretName, defaultMode, items = [] }, field) => [
+  row('secret', ({ secretName, defaultMode, defaultUser, items = [] }, field) => [
     ...requiredText(secretName, `${field}.secretName`),
     ...fileMode(defaultMode, `${field}.defaultMode`),
+    ...unixId(defaultUser, `${field}.defaultUser`),
     ...validateItems(items, `${field}.items`),
   ]),
   row('nfs', validateNfs),
@@ -138,9 +142,10 @@ const SOURCES: readonly Row[] = [
   row('downwardAPI', validateDownwardApi, { refusedAs: 'downwarAPI' }),
   row('fc', validateFibreChannel),
   row('flexVolume', validateFlexVolume),
-  row('configMap', ({ name, defaultMode, items = [] }, field) => [
+  row('configMap', ({ name, defaultMode, defaultUser, items = [] }, field) => [
     ...requiredText(name, `${field}.name`),
     ...fileMode(defaultMode, `${field}.defaultMode`),
+    ...unixId(defaultUser, `${field}.defaultUser`),
     ...validateItems(items, `${field}.items`),
   ]),
   row('azureFile', needs('secretName', 'shareName')),
