@@ -15,6 +15,7 @@ import { type HealthChecks, health } from './endpoints/health.ts';
 import { type PastServices, pastRequests } from './endpoints/past.ts';
 import { resources, type VerbHandlers } from './endpoints/resources.ts';
 import { type ZPageParts, zPagePaths, zPages } from './endpoints/z-pages.ts';
+import { ApiError } from './errors.ts';
 import { type AccountParts, chargedAnswers, chargedRequests } from './filters/accounts.ts';
 import { auditedAnswers, auditedRequests } from './filters/audit.ts';
 import { type AuthenticationParts, authentication } from './filters/authentication.ts';
@@ -38,6 +39,7 @@ import { listOrStale } from './handlers/stale.ts';
 import { update } from './handlers/update.ts';
 import { watch } from './handlers/watch.ts';
 import type { OpenApi } from './openapi/open-api.ts';
+import { DEFAULT_FEATURES, type Features, isAvailable } from './scheme/features.ts';
 
 /**
  * Returns the function that serves every request; it never throws. The request is resolved once (`filters/route.ts`),
@@ -80,7 +82,7 @@ function serveRoute(server: ChainParts): Handler {
   const serveResource = resources(server, VERBS);
   const serveAggregated = aggregatedApis(server.aggregation, server.identityHeaders);
   const servePast = server.past && pastRequests(server.past);
-  const serveDocument = firstOf([
+  const serveDocument = firstOf(server.features, [
     readsOnly,
     health(server.health),
     version(server.version),
@@ -101,17 +103,21 @@ function serveRoute(server: ChainParts): Handler {
       case 'aggregated':
         return serveAggregated(exchange, route.api);
       case 'past':
-        return servePast?.(exchange, route.operation) ?? pageNotFound();
+        return servePast?.(exchange, route.operation) ?? pageNotFound(server.features);
       case 'document':
         return serveDocument(exchange);
       case 'none':
         if (route.error !== undefined) throw route.error();
-        return pageNotFound();
+        return pageNotFound(server.features);
     }
   };
 }
 
-const pageNotFound = (): Reply => textReply(404, '404 page not found\n');
+/** Errors: ApiError 404, in the releases that respond with a Status. */
+function pageNotFound(features = DEFAULT_FEATURES): Reply {
+  if (isAvailable(features, { since: '1.38' })) throw new ApiError(404, 'NotFound', '404 page not found');
+  return textReply(404, '404 page not found\n');
+}
 
 /** The handler of each verb. */
 const VERBS: VerbHandlers = {
@@ -153,11 +159,11 @@ export type ChainParts = AuthenticationParts &
   };
 
 const firstOf =
-  (endpoints: readonly Endpoint[]): Handler =>
+  (features: Features | undefined, endpoints: readonly Endpoint[]): Handler =>
   async (exchange) => {
     for (const endpoint of endpoints) {
       const reply = await endpoint(exchange);
       if (reply !== undefined) return reply;
     }
-    return pageNotFound();
+    return pageNotFound(features);
   };

@@ -3,6 +3,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { REGISTRY_LIMITS } from '../registry/limits.ts';
 import { groupResource, metaOf } from '../registry/object-meta.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
+import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
@@ -12,7 +13,7 @@ import { listReply } from './list-reply.ts';
 import { objectReply } from './object-reply.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
-import { select } from './selection.ts';
+import { selectionOf } from './selection.ts';
 import { includeObjectOf } from './table.ts';
 import { readDeleteOptions } from './write-options.ts';
 
@@ -29,9 +30,12 @@ export async function deleteOne(call: ResourceCall): Promise<Reply> {
     return documentReply(200, JSON.stringify(await deleteUnsafely(call, options)), layoutOf(call, output));
   warnOfOrphans(call, options);
   const { namespace, name } = placeOf(call);
-  const { object, gone } = await deps.registry.delete(definition, namespace, name, options);
+  const { object: last, gone, removedAt } = await deps.registry.delete(definition, namespace, name, options);
+  const resourceVersion = removedAt ?? metaOf(last).resourceVersion ?? '';
+  const version = isAvailable(deps.features ?? DEFAULT_FEATURES, { since: '1.38' }) ? { resourceVersion } : undefined;
+  const object = version === undefined ? last : { ...last, metadata: { ...last.metadata, ...version } };
   if (gone && definition.strategy.returnsDeleted !== true)
-    return documentReply(200, JSON.stringify(deletedStatus(definition, object)), layoutOf(call, output));
+    return documentReply(200, JSON.stringify(deletedStatus(definition, object, version)), layoutOf(call, output));
   // 202 only for clients that explicitly do not wait for dependents. Source: apiserver handlers/delete.go.
   return objectReply(call, !gone && options.orphanDependents === false ? 202 : 200, object, output);
 }
@@ -63,13 +67,13 @@ function warnOfOrphans({ definition, context }: ResourceCall, options: DeleteOpt
   if (deletionWarning !== undefined && !hasPolicy) context.warn(deletionWarning);
 }
 
-function deletedStatus(definition: ResourceDefinition, object: KubeObject): JsonObject {
+function deletedStatus(definition: ResourceDefinition, object: KubeObject, metadata: JsonObject = {}): JsonObject {
   const { group, plural } = definition;
   const { name = '', uid = '' } = metaOf(object);
   return {
     kind: 'Status',
     apiVersion: 'v1',
-    metadata: {},
+    metadata,
     status: 'Success',
     details: { name, ...(group === '' ? {} : { group }), kind: plural, uid },
   };
@@ -85,7 +89,7 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   const includeObject = includeObjectOf(context.query);
   const options = parseListOptions(context.query);
   validateListOptions(options);
-  const selection = select(definition, placeOf(call).namespace, options);
+  const selection = selectionOf(call, options);
   const deletion = await readDeleteOptions(call);
   warnOfOrphans(call, deletion);
   if (deletion.preconditions?.uid !== undefined)

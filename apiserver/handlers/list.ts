@@ -14,8 +14,8 @@ import { listReply } from './list-reply.ts';
 import { rejectOtherGeneration } from './other-generation.ts';
 import { readSerially } from './read-serially.ts';
 import type { Reply } from './reply.ts';
-import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
-import { type Selection, select } from './selection.ts';
+import { layoutOf, outputOf, type ResourceCall } from './resource-call.ts';
+import { type Selection, selectionOf } from './selection.ts';
 import { includeObjectOf } from './table.ts';
 
 interface Page {
@@ -33,7 +33,7 @@ export async function list(call: ResourceCall): Promise<Reply> {
   const includeObject = includeObjectOf(context.query);
   const options = parseListOptions(context.query);
   validateListOptions(options);
-  const selection = select(definition, placeOf(call).namespace, options);
+  const selection = selectionOf(call, options);
   const { objects, meta, ownsObjects } = await readPage(call, options, selection);
   const form = formFor(definition, output, includeObject, deps);
   return listReply(form, meta, objects, { ...layoutOf(call, output), services: deps, ownsObjects });
@@ -48,6 +48,12 @@ function isList({ definition }: ResourceCall): ApiError {
 
 /** Returns the objects that a list's options choose. Errors: ApiError. */
 export async function readPage(call: ResourceCall, options: ListOptions, selection: Selection): Promise<Page> {
+  const page = await readFromSource(call, options, selection);
+  if (selection.shard === undefined) return page;
+  return { ...page, meta: { ...page.meta, shardInfo: { selector: selection.shard } } };
+}
+
+async function readFromSource(call: ResourceCall, options: ListOptions, selection: Selection): Promise<Page> {
   const source = listSource(options);
   switch (source.from) {
     case 'cache': {

@@ -9,8 +9,8 @@ import { freshen } from './list.ts';
 import { parseListOptions, validateListOptions, watchStart } from './list-options.ts';
 import { PROTOBUF, protobufEvents } from './protobuf.ts';
 import type { Reply } from './reply.ts';
-import { type HandlerDeps, outputOf, placeOf, type ResourceCall, schemaOf } from './resource-call.ts';
-import { select } from './selection.ts';
+import { type HandlerDeps, outputOf, type ResourceCall, schemaOf } from './resource-call.ts';
+import { selectionOf } from './selection.ts';
 import { pastState } from './stale.ts';
 import { includeObjectOf, tableHead } from './table.ts';
 import { withColumnsOnce } from './table-watch.ts';
@@ -31,7 +31,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   validateListOptions(options, { withoutWatchList });
   if (deps.quorum?.isLost) throw reinitializing(NO_QUORUM);
   const start = watchStart(options);
-  const selection = select(definition, placeOf(call).namespace, options);
+  const selection = selectionOf(call, options);
   const isTable = output.as === 'Table';
   const objects = isTable
     ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, columns: null }, deps)

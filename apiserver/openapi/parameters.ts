@@ -53,7 +53,7 @@ const sendInitialEvents = flag(
     'Requires `resourceVersionMatch` NotOlderThan.',
 );
 const shardSelector: QueryParameter = {
-  ...text('shardSelector', 'Restricts the result to one shard. Alpha; ignored by this server.'),
+  ...text('shardSelector', 'Restricts the result to one shard. Ignored before Kubernetes 1.38.'),
   since: '1.36',
 };
 const ignoreReadError = flag(

@@ -75,6 +75,7 @@ function shapeJson(lazy: Schema, dialect: Dialect, refer: Refer): JsonObject {
   const json: JsonObject = {};
   for (const field of COMMON) {
     const value = schema[field];
+    if (field === 'required' && schema.later !== undefined && schema.required?.length === 0) continue;
     if (value !== undefined) json[field] = Array.isArray(value) ? [...value] : (value as JsonObject);
   }
   if (dialect === 'v2') forgetForV2(json, schema);

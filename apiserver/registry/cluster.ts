@@ -48,7 +48,8 @@ export function clusterOf({ catalog, registry, clock }: Parts): Cluster {
     },
     delete: async (resource, object, options) => {
       const { namespace = '', name = '' } = metaOf(object);
-      await registry.delete(definitionOf(resource), namespace, name, options as DeleteOptions);
+      const deleted = await registry.delete(definitionOf(resource), namespace, name, options as DeleteOptions);
+      return deleted.removedAt ?? metaOf(deleted.object).resourceVersion;
     },
     now: () => timestamp(clock.wallMs()),
   };

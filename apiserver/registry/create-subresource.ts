@@ -41,7 +41,8 @@ export async function createSubresource(
   await admitSubresourceBody(parts, target, object, 'validate');
   const changeParent: Action['changeParent'] = async (change) => {
     const changed = (current: KubeObject = parent): KubeObject => change(current);
-    await registry.update(definition, namespace, name, changed, { ...options, subresource: subresource.name });
+    const write = { ...options, subresource: subresource.name };
+    return (await registry.update(definition, namespace, name, changed, write)).object;
   };
   const { context, cluster, dryRun = false } = options;
   return subresource.create(object, parent, { context, dryRun, cluster, changeParent });

@@ -23,6 +23,8 @@ import {
 export interface Deleted {
   readonly object: KubeObject;
   readonly gone: boolean;
+  /** The version at which the object was removed, if it was. */
+  readonly removedAt?: string;
 }
 
 /** Removes an object, or marks it as being deleted. Errors: ApiError. */
@@ -72,7 +74,7 @@ async function tryDelete(
     );
     if (!result.done) return result;
     await strategy.released?.(old);
-    return { done: true, object, gone };
+    return { done: true, object, gone, removedAt: String(result.revision) };
   }
   const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
   const bytes = await withConversions(() => bytesForStore(definition, object));

@@ -70,7 +70,7 @@ export interface Registry {
     namespace: string,
     name: string,
     options?: DeleteOptions,
-  ): Promise<{ readonly object: KubeObject; readonly gone: boolean }>;
+  ): Promise<{ readonly object: KubeObject; readonly gone: boolean; readonly removedAt?: string }>;
   /** Returns the cache of a stored resource, started on first use. */
   cache(definition: ResourceDefinition): ResourceCache;
   /** Returns the field management rules for an apply, whose result goes to `update` with `isApplied`. */

@@ -1,7 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext } from '../request.ts';
-import type { Availability } from '../scheme/features.ts';
+import type { Availability, Features } from '../scheme/features.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import type { Column } from './column.ts';
@@ -75,7 +75,8 @@ export interface Action {
   readonly dryRun: boolean;
   readonly cluster: Cluster;
   /** Stores the result of `change` for the current parent, without strategy and admission. Errors: ApiError. */
-  readonly changeParent: (change: (current: KubeObject) => KubeObject) => Promise<void>;
+  readonly changeParent: (change: (current: KubeObject) => KubeObject) => Promise<KubeObject>;
+  readonly features?: Features;
 }
 
 /** Passes the request to another server: `/exec`, `/log`, `/proxy`. */
@@ -117,7 +118,8 @@ export interface Cluster {
     object: KubeObject,
     change: (current: KubeObject) => KubeObject,
   ) => Promise<KubeObject>;
-  readonly delete: (resource: ResourceName, object: KubeObject, options: JsonObject) => Promise<void>;
+  /** Returns the resource version of the deletion. */
+  readonly delete: (resource: ResourceName, object: KubeObject, options: JsonObject) => Promise<string | undefined>;
   /** Returns the current time in the format of metadata timestamps. */
   readonly now: () => string;
 }

@@ -14,7 +14,7 @@ import { readText } from '../files.ts';
 
 /** Reads the plugins' `staticManifestsDir`. Returns undefined if none has one. Errors: ConfigurationError, UsageError. */
 export function readStaticManifests(
-  { manifestDirectories }: PluginConfigurations,
+  { manifestDirectories, staticOrder }: PluginConfigurations,
   features: Features,
 ): StaticManifests | undefined {
   if (manifestDirectories === undefined) return undefined;
@@ -29,7 +29,7 @@ export function readStaticManifests(
         manifestPaths(directory).map((path) => ({ plugin, path, text: readText(path, 'staticManifestsDir') })),
       );
   const plugins = manifestDirectories.map(([plugin]) => plugin);
-  return { objects: parseStaticManifests(plugins.flatMap(readFiles)), plugins, readFiles };
+  return { objects: parseStaticManifests(plugins.flatMap(readFiles)), plugins, staticOrder, readFiles };
 }
 
 function manifestPaths(directory: string): readonly string[] {

@@ -37,6 +37,7 @@ export const KUBE_COMPATIBILITY: SettingsTable = settingsSection(
     ...ignored(
       'the watch cache is always on, sizes itself and is filled on demand',
       ...['watch-cache', 'default-watch-cache-size=', 'watch-cache-sizes=', 'storage-initialization-timeout='],
+      'watch-cache-max-events=',
     ),
     ...ignored('objects are stored as JSON', 'storage-media-type='),
     ...ignored(
@@ -73,6 +74,13 @@ export const KUBE_COMPATIBILITY: SettingsTable = settingsSection(
     ...only('service-account-signing-endpoint', 'use --service-account-signing-key-file'),
     ...only('cors-allowed-origins', 'cross-origin requests are never allowed', ''),
     ...only('max-connection-bytes-per-sec', 'connections are not throttled', '0'),
+    ...only('storage-compression-config', 'objects are stored without compression'),
+    'enable-endpoint-load-metrics': {
+      type: 'switch',
+      only: ['false'],
+      why: 'responses do not report the load',
+      scope: 'machine',
+    },
     ...only('tls-curve-preferences', "the key exchanges are Node's defaults"),
     'permit-port-sharing': { type: 'switch', only: ['false'], why: 'SO_REUSEPORT is not available', scope: 'machine' },
   },

@@ -132,7 +132,7 @@ const API_SERVER: readonly Group[] = [
     delete-collection-workers lease-reuse-duration-seconds kubelet-timeout kubelet-read-only-port goaway-chance
     enable-aggregator-routing apiserver-count shutdown-send-retry-after shutdown-watch-termination-grace-period
     permit-address-sharing peer-advertise-ip peer-advertise-port peer-ca-file coordinated-leadership-lease-duration
-    coordinated-leadership-renew-deadline coordinated-leadership-retry-period`,
+    coordinated-leadership-renew-deadline coordinated-leadership-retry-period watch-cache-max-events`,
   ],
   ['reported', NO_TRACES, 'tracing-config-file='],
   ['reported', "the machine's log files are not served", 'enable-logs-handler=false'],
@@ -162,7 +162,7 @@ const OF_CONTROLLERS: readonly Group[] = [
     requestheader-group-headers requestheader-uid-headers requestheader-username-headers authorization-kubeconfig
     authorization-always-allow-paths authorization-webhook-cache-authorized-ttl
     authorization-webhook-cache-unauthorized-ttl leader-elect-lease-duration leader-elect-renew-deadline
-    leader-elect-retry-period leader-elect-resource-lock ${INHERITED_VARIABLES}`,
+    leader-elect-retry-period leader-elect-resource-lock leader-elect-recovery-deadline ${INHERITED_VARIABLES}`,
   ],
   ['harmless', OWN_LOG, LOGGING],
   ['noted', "this port closes; scrape the masters' metrics instead", 'bind-address=127.0.0.1|::1'],

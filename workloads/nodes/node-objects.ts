@@ -52,6 +52,7 @@ const DECLARED_FEATURES = [
   'InPlacePodVerticalScalingInitContainers',
   'RestartAllContainersOnContainerExits',
 ];
+const GATED_FEATURES = ['DRAOptionalNodeOperations', 'InPlacePodVerticalScalingMemoryBackedVolumes'] as const;
 const CAPACITY = { cpu: '16', memory: '64Gi', 'ephemeral-storage': '100Gi', pods: '110' };
 
 export function nodeStatus(
@@ -69,7 +70,9 @@ export function nodeStatus(
       { type: 'InternalIP', address: hostIpOf(index) },
       { type: 'Hostname', address: name },
     ],
-    declaredFeatures: isAvailable(features, { gate: 'NodeDeclaredFeatures' }) ? [...DECLARED_FEATURES] : undefined,
+    declaredFeatures: isAvailable(features, { gate: 'NodeDeclaredFeatures' })
+      ? [...DECLARED_FEATURES, ...GATED_FEATURES.filter((gate) => isAvailable(features, { gate }))].sort()
+      : undefined,
     daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
     nodeInfo: {
       machineID: name,

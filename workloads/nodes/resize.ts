@@ -5,6 +5,7 @@ import { timestamp } from '../../apiserver/controller-api/calls.ts';
 import type { EventFacts } from '../../apiserver/controller-api/record.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import { findNamed } from '../lookups.ts';
+import { RESIZE_EVALUATED } from '../scheduler/resizes.ts';
 
 /** In-place resize of Pods. Source: pkg/kubelet/allocation/allocation_manager.go. */
 
@@ -41,7 +42,10 @@ export function withResizeCondition(
 ): PodStatus {
   const before = podCondition(pod, PENDING);
   if (before === undefined && shortage === undefined) return status;
-  const conditions = (status.conditions ?? []).filter(({ type }) => type !== PENDING);
+  const isSameResize = shortage !== undefined && before?.observedGeneration === pod.metadata.generation;
+  const conditions = (status.conditions ?? []).filter(
+    ({ type }) => type !== PENDING && (isSameResize || type !== RESIZE_EVALUATED),
+  );
   if (shortage === undefined || status.phase === 'Succeeded' || status.phase === 'Failed')
     return { ...status, conditions };
   const { generation } = pod.metadata;

@@ -205,7 +205,14 @@ function isAlike(one: Pod, other: Pod): boolean {
 /** Heartbeats change nothing for Pods. */
 function hasChanged(before: Node, now: Node): boolean {
   const facts = ({ metadata, spec, status }: Node): string =>
-    JSON.stringify([metadata.labels, spec.taints, spec.unschedulable, status.allocatable, status.declaredFeatures]);
+    JSON.stringify([
+      metadata.labels,
+      spec.taints,
+      spec.unschedulable,
+      spec.podPreemptionPolicy,
+      status.allocatable,
+      status.declaredFeatures,
+    ]);
   return facts(before) !== facts(now);
 }
 

@@ -6,7 +6,6 @@ import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { type PodRequirements, type Refusal, refusalOf } from './filters.ts';
 import type { NodeInfo } from './node-info.ts';
-import { isEmpty } from './topology.ts';
 
 /** The reason recorded on a preempted Pod. */
 export const PREEMPTED = 'PreemptionByScheduler';
@@ -26,7 +25,11 @@ const startMsOf = ({ status }: Pod): number => Date.parse(status.startTime ?? ''
 /** Reports whether this Pod's victims have yet to leave its nominated node, and it can still fit there afterwards. */
 export function awaitsVictims({ nodeInfos }: ClusterView, pod: Pod, refusals: ReadonlyMap<NodeInfo, Refusal>): boolean {
   const nodeInfo = nodeInfos.get(pod.status.nominatedNodeName ?? '');
-  if (nodeInfo === undefined || refusals.get(nodeInfo)?.final !== false) return false;
+  return nodeInfo !== undefined && refusals.get(nodeInfo)?.final === false && hasLeavingVictims(nodeInfo, pod);
+}
+
+/** Reports whether preempted Pods with a lower priority than this one's are still on a node. */
+export function hasLeavingVictims(nodeInfo: NodeInfo, pod: Pod): boolean {
   return [...nodeInfo.pods.values()].some(
     ({ pod: other }) =>
       Boolean(other.metadata.deletionTimestamp) &&
@@ -52,7 +55,8 @@ export function leastEviction(
   let best: Eviction | undefined;
   for (const [nodeInfo, refusal] of refusals) {
     if (refusal.final) continue;
-    const eviction = evictionOn(view, requirements, { nodeInfo, budgets });
+    const fits = (leaving: readonly Pod[]): boolean => refusalOf(requirements, nodeInfo, leaving) === undefined;
+    const eviction = evictionOn(view, requirements.pod, { nodeInfo, budgets, fits });
     if (eviction !== undefined && (best === undefined || isLess(eviction, best))) best = eviction;
   }
   return best;
@@ -60,15 +64,22 @@ export function leastEviction(
 
 type Budgets = readonly PodDisruptionBudget[];
 
+interface Candidate {
+  readonly nodeInfo: NodeInfo;
+  readonly budgets: Budgets;
+  /** Called while these Pods are out of the view. */
+  readonly fits: (leaving: readonly Pod[]) => boolean;
+}
+
 /** Returns the fewest and least important Pods whose preemption lets this one fit. It leaves the view unchanged. */
-function evictionOn(
+export function evictionOn(
   view: ClusterView,
-  requirements: PodRequirements,
-  { nodeInfo, budgets }: { readonly nodeInfo: NodeInfo; readonly budgets: Budgets },
+  preemptor: Pod,
+  { nodeInfo, budgets, fits }: Candidate,
 ): Eviction | undefined {
   const lower = [...nodeInfo.pods.values()]
     .map(({ pod }) => pod)
-    .filter((pod) => priorityOf(pod) < priorityOf(requirements.pod))
+    .filter((pod) => priorityOf(pod) < priorityOf(preemptor))
     .sort((a, b) => priorityOf(b) - priorityOf(a) || startMsOf(a) - startMsOf(b));
   if (lower.length === 0) return undefined;
   const kept = keptByBudgets(lower, budgets);
@@ -78,12 +89,12 @@ function evictionOn(
       view.release(pod);
       gone.add(pod);
     }
-    if (refusalOf(requirements, nodeInfo, lower) !== undefined) return undefined;
+    if (!fits(lower)) return undefined;
     // Reprieve Pods while capacity lasts: first those that disruption budgets protect, then by priority.
     for (const pod of [...lower.filter((one) => kept.has(one)), ...lower.filter((one) => !kept.has(one))]) {
       view.place(pod, nodeInfo.name);
       gone.delete(pod);
-      if (refusalOf(requirements, nodeInfo, [...gone]) === undefined) continue;
+      if (fits([...gone])) continue;
       view.release(pod);
       gone.add(pod);
     }
@@ -95,19 +106,15 @@ function evictionOn(
   }
 }
 
-/**
- * Returns the Pods whose eviction would break a budget, when those before them have gone. As in kube-scheduler, a budget
- * needs a selector, and a Pod needs labels.
- */
+/** Returns the Pods whose eviction would break a budget, when those before them have gone. */
 function keptByBudgets(pods: readonly Pod[], budgets: Budgets): ReadonlySet<Pod> {
   const left = new Map(budgets.map((budget) => [budget, budget.status.disruptionsAllowed ?? 0]));
   const kept = new Set<Pod>();
   for (const pod of pods) {
     const { namespace, name = '', labels } = pod.metadata;
-    if (labels === undefined) continue;
     for (const [budget, allowed] of left) {
       const { metadata, spec, status } = budget;
-      if (metadata.namespace !== namespace || !selects(spec.selector, labels) || isEmpty(spec.selector)) continue;
+      if (metadata.namespace !== namespace || !selects(spec.selector, labels)) continue;
       if (ownOf(status.disruptedPods ?? {}, name) !== undefined) continue;
       left.set(budget, allowed - 1);
       if (allowed <= 0) kept.add(pod);

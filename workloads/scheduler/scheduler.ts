@@ -37,8 +37,9 @@ import type { NodeInfo } from './node-info.ts';
 import { onlyNodeOf } from './node-match.ts';
 import { SCHEDULER, type SchedulerProfile } from './profile.ts';
 import { SchedulingQueue } from './queue.ts';
+import { awaitsResize, evaluateResize } from './resizes.ts';
 import { bestOf } from './scores.ts';
-import type { NamespaceLabels } from './topology.ts';
+import { type NamespaceLabels, ownConstraints } from './topology.ts';
 import { awaitsNode, nominate, postpone, refuse, reportBindingFailure } from './unschedulable.ts';
 import { type AssumedVolumes, bindOn, claimedVolumes, selectedNodeOf } from './volumes.ts';
 
@@ -90,8 +91,12 @@ export function schedulerController(
   async function schedule(key: Key, tools: Tools): Promise<void> {
     const pod = tools.get(podShape, key.namespace, key.name);
     queue.unpark(key);
-    if (pod === undefined || !awaitsNode(pod)) return;
-    return effort.spend(tools, pod, () => place(pod, tools));
+    if (pod === undefined) return;
+    if (awaitsNode(pod)) return effort.spend(tools, pod, () => place(pod, tools));
+    if (!awaitsResize(pod) || !isAvailable(tools.features, { gate: 'InPlacePodVerticalScalingSchedulerPreemption' }))
+      return;
+    queue.park(pod);
+    return evaluateResize(tools, view, pod);
   }
 
   async function place(pod: Pod, tools: Tools): Promise<void> {
@@ -120,7 +125,9 @@ export function schedulerController(
       if (typeof idle !== 'string' && hasReservation(idle, pod)) await releaseDevices(tools, idle, pod);
       return;
     }
-    const constraints = defaultConstraints && configuredConstraints(pod, defaultConstraints, tools);
+    const constraints =
+      ownConstraints(pod, tools.features) ??
+      (defaultConstraints && configuredConstraints(pod, defaultConstraints, tools));
     if (!hasDevices) return choose(pod, tools, { labelsOf, volumes, constraints });
     const stale = staleClaimsOf(pod, tools);
     if (stale.length > 0) {
@@ -265,7 +272,7 @@ function followCluster(
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
     if (pods === undefined || nodes === undefined) return undefined;
     const view = new ClusterView();
-    const waiting = (): readonly Pod[] => pods.indexed(byWaiting, '');
+    const waiting = (): readonly Pod[] => pods.indexed(byWaiting, 'node');
     return {
       // A cache's initial state produces no events, so a view that started earlier would have no nodes.
       ready: async () => {
@@ -289,8 +296,9 @@ function followCluster(
         const stopQueue = pods.listen(({ now, before }) => {
           if (now !== undefined && awaitsNode(now)) queue.push([now]);
           else if (before !== undefined) holds.release(now ?? before);
+          if (now !== undefined && awaitsResize(now)) queue.push([now]);
         });
-        queue.push(waiting().toSorted(byCreation));
+        queue.push([...pods.indexed(byWaiting, 'resize'), ...waiting().toSorted(byCreation)]);
         return () => {
           stopQueue();
           stopView();
@@ -301,7 +309,10 @@ function followCluster(
   };
 }
 
-const byWaiting: Index<Pod> = (pod) => (awaitsNode(pod) ? '' : undefined);
+const byWaiting: Index<Pod> = (pod) => {
+  if (awaitsNode(pod)) return 'node';
+  return awaitsResize(pod) ? 'resize' : undefined;
+};
 
 const byCreation = (a: Pod, b: Pod): number =>
   Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');

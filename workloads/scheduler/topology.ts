@@ -2,6 +2,7 @@ import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
+import { type Features, isAvailable } from '../../apiserver/scheme/features.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
 import { isAmong } from '../../apiserver/scheme/lists.ts';
 import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
@@ -105,12 +106,18 @@ export function spreadOf(
   return { constraint, counts, least, lacksDomains, matches, self };
 }
 
-/** Returns a function that reports whether a constraint of `pod` counts another Pod. An empty selector counts none. */
+/** Returns a function that reports whether a constraint of `pod` counts another Pod. */
 export function matcherFor(constraint: TopologySpreadConstraint, pod: Pod): (other: Pod) => boolean {
   const selector = withKeys(constraint, pod);
-  if (isEmpty(selector)) return () => false;
   return ({ metadata }) =>
     metadata.namespace === pod.metadata.namespace && !metadata.deletionTimestamp && selects(selector, metadata.labels);
+}
+
+/** Returns the constraints in a Pod's spec. Until 1.37, an empty selector counts no Pod, like a missing one. */
+export function ownConstraints(pod: Pod, features: Features): readonly TopologySpreadConstraint[] | undefined {
+  const constraints = pod.spec.topologySpreadConstraints;
+  if (isAvailable(features, { since: '1.38' })) return constraints;
+  return constraints?.map((one) => (isEmpty(withKeys(one, pod)) ? { ...one, labelSelector: undefined } : one));
 }
 
 /** Reports whether a selector has no requirements. */

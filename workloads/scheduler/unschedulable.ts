@@ -48,14 +48,19 @@ export async function refuse(
     view.nominate(pod, eviction?.nodeInfo.name);
     tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
   }
-  for (const victim of eviction?.victims ?? []) {
+  if (eviction !== undefined) await preempt(tools, pod, eviction);
+}
+
+/** Evicts the victims of a Pod, and withdraws the nominations that it displaces. */
+export async function preempt(tools: Tools, pod: Pod, { nodeInfo, victims }: Eviction): Promise<void> {
+  for (const victim of victims) {
     if (victim.metadata.deletionTimestamp) continue;
     const why = `${SCHEDULER}: preempting to accommodate a higher priority pod`;
     await evictPod(tools, victim, { reason: PREEMPTED, message: why });
-    const text = `Preempted by pod ${pod.metadata.uid} on node ${eviction?.nodeInfo.name}`;
+    const text = `Preempted by pod ${pod.metadata.uid} on node ${nodeInfo.name}`;
     tools.event(victim, { type: 'Normal', reason: 'Preempted', action: 'Preempting', message: text });
   }
-  for (const other of eviction ? displacedBy(pod, eviction.nodeInfo) : []) await nominate(tools, other, undefined);
+  for (const other of displacedBy(pod, nodeInfo)) await nominate(tools, other, undefined);
 }
 
 /** Publishes the node that a waiting Pod is expected to get. Undefined withdraws it. */

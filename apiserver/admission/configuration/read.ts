@@ -1,7 +1,6 @@
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { validateTolerations } from '../../api/core/toleration-rules.ts';
-import type { FieldError } from '../../errors.ts';
-import { fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { type FieldError, fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
 import { decodeTyped, TypeMismatch } from '../../scheme/decode-typed.ts';
 import { isObject, type Json, type JsonObject, textAt } from '../../scheme/json.ts';
 import { TextError } from '../../scheme/json-text.ts';
@@ -11,7 +10,7 @@ import { parseYaml } from '../../scheme/yaml-text.ts';
 import { defaultPolicyOf } from '../pod-security/policy.ts';
 import { ConfigurationError } from './error.ts';
 import { webhookAccess, webhookCredentials } from './kubeconfig.ts';
-import type { ImagePolicy, ManifestPlugin, PluginConfigurations } from './settings.ts';
+import { type ImagePolicy, type ManifestPlugin, type PluginConfigurations, STATIC_ORDERS } from './settings.ts';
 import {
   admissionConfiguration,
   type EventLimit,
@@ -205,12 +204,28 @@ function readWebhooks(
   credentials: 'mutatingCredentials' | 'validatingCredentials',
 ): PluginConfigurations {
   const kind = [['apiserver.config.k8s.io/v1'], 'WebhookAdmissionConfiguration'] as const;
-  const { kubeConfigFile: file = '', staticManifestsDir } = decode(given, webhookAdmissionConfiguration, kind);
+  const {
+    kubeConfigFile: file = '',
+    staticManifestsDir,
+    staticOrder,
+  } = decode(given, webhookAdmissionConfiguration, kind);
   checkAbsolute(given, 'kubeConfigFile', file);
+  if (staticOrder && !staticManifestsDir)
+    check(given, [fieldInvalid('staticOrder', staticOrder, 'may only be set when staticManifestsDir is set')]);
   return {
+    ...(staticOrder && readStaticOrder(given, plugin, staticOrder)),
     ...(file !== '' && { [credentials]: webhookCredentials(file, given.readFile) }),
     ...manifestDirectory(given, plugin, staticManifestsDir),
   };
+}
+
+/** Validating webhooks run concurrently, so their order cannot be chosen. */
+function readStaticOrder(given: Given, plugin: ManifestPlugin, order: string): PluginConfigurations {
+  const isMutating = plugin === 'MutatingAdmissionWebhook';
+  const supported = STATIC_ORDERS.filter((one) => isMutating || one === 'StaticFirst');
+  const staticOrder = supported.find((one) => one === order);
+  if (staticOrder === undefined) check(given, [fieldNotSupported('staticOrder', order, supported)]);
+  return isMutating && staticOrder !== undefined ? { staticOrder } : {};
 }
 
 function readPolicies(given: Given, plugin: ManifestPlugin): PluginConfigurations {

@@ -42,6 +42,10 @@ export interface WebhookCredentials {
 /** The plugins that can read their objects from files. */
 export type ManifestPlugin = `${'Mutating' | 'Validating'}Admission${'Policy' | 'Webhook'}`;
 
+/** The positions that mutating webhooks from files can have among the stored ones. */
+export const STATIC_ORDERS = ['ByName', 'StaticFirst', 'StaticLast'] as const;
+export type StaticOrder = (typeof STATIC_ORDERS)[number];
+
 /** A file in a plugin's `staticManifestsDir`. */
 export interface ManifestFile {
   readonly plugin: ManifestPlugin;
@@ -57,6 +61,7 @@ export interface StaticManifests {
   objects: StaticObjects;
   /** The plugins that have a directory. */
   readonly plugins: readonly ManifestPlugin[];
+  readonly staticOrder?: StaticOrder | undefined;
   readonly readFiles: (plugin: ManifestPlugin) => readonly ManifestFile[];
 }
 
@@ -71,5 +76,6 @@ export interface PluginConfigurations {
   readonly limitedResources?: readonly LimitedResource[];
   readonly mutatingCredentials?: WebhookCredentials;
   readonly validatingCredentials?: WebhookCredentials;
+  readonly staticOrder?: StaticOrder;
   readonly manifestDirectories?: readonly (readonly [ManifestPlugin, path: string])[];
 }

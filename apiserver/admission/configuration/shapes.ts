@@ -56,6 +56,7 @@ export const policyAdmissionConfiguration = shape('AdmissionPolicyConfiguration'
 export const webhookAdmissionConfiguration = shape('WebhookAdmissionConfiguration', '', {
   kubeConfigFile: text(1, 'Path of the kubeconfig file that holds the credentials for webhooks.'),
   staticManifestsDir,
+  staticOrder: text(3, 'Position of the mutating webhooks of those manifests among the stored ones.'),
 });
 
 const imagePolicy = shape('ImagePolicy', 'Settings of the image policy webhook.', {

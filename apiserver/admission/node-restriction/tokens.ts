@@ -43,15 +43,14 @@ async function restrictAudience(
     }
   }
   const quoted = JSON.stringify(audience);
-  if (missing.length > 0) return `error validating audience ${quoted}: ${joined(missing)}`;
   const { namespace, name, context } = request;
   const { decision } = await authorizer.authorize({
     ...{ user: context.user, verb: 'request-serviceaccounts-token-audience', resourceRequest: true, path: '' },
     ...{ group: '', version: 'v1', resource: audience, subresource: '', namespace, name },
   });
-  return decision === 'allow'
-    ? undefined
-    : `audience ${quoted} not found in pod spec volume, ${context.user.name} is not authorized to request tokens for this audience`;
+  if (decision === 'allow') return undefined;
+  if (missing.length > 0) return `error validating audience ${quoted}: ${joined(missing)}`;
+  return `audience ${quoted} not found in pod spec volume, ${context.user.name} is not authorized to request tokens for this audience`;
 }
 
 /** Returns the audiences of a volume's projected tokens, or those that its CSI driver requests. */

@@ -6,6 +6,7 @@ import type { Container } from '../../api/core/pod-spec/containers.ts';
 import { type Amounts, parseAmounts } from '../../api/core/pod-spec/resources.ts';
 import { ownOf } from '../../scheme/json.ts';
 import { SCHEME_LIMITS } from '../../scheme/limits.ts';
+import { byName } from '../../scheme/lists.ts';
 import { formatQuantity, type Quantity } from '../../scheme/quantity.ts';
 import { changeOf, createdPod, joined } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -47,10 +48,18 @@ type LimitCheck = (item: LimitRangeItem) => readonly string[];
 
 /** Returns the check for this request, or undefined if LimitRanges do not apply. */
 function limitCheckOf(request: AdmissionRequest): LimitCheck | undefined {
-  const claim = changeOf<PersistentVolumeClaim>(request, 'persistentvolumeclaims')?.object;
-  if (claim !== undefined) return (item) => claimProblems(claim, item);
+  const claim = changeOf<PersistentVolumeClaim>(request, 'persistentvolumeclaims');
+  if (claim !== undefined) return (item) => newProblems(claim.object, claim.old, (one) => claimProblems(one, item));
   const pod = limitedPod(request);
-  return pod === undefined ? undefined : (item) => podProblems(pod, item);
+  return pod === undefined ? undefined : (item) => podProblems(pod, request.oldObject as Pod | undefined, item);
+}
+
+/** A problem names its amount, so an update has the same one only if it leaves that amount unchanged. */
+function newProblems<T>(next: T, old: T | undefined, check: (one: T) => readonly string[]): readonly string[] {
+  const found = check(next);
+  if (old === undefined || found.length === 0) return found;
+  const known = new Set(check(old));
+  return found.filter((problem) => !known.has(problem));
 }
 
 const NOTE = 'kubernetes.io/limit-ranger';
@@ -91,14 +100,24 @@ function fill({ resources }: Container, part: 'requests' | 'limits', defaults: R
   return missing.sort();
 }
 
-function podProblems({ spec }: Pod, item: LimitRangeItem): readonly string[] {
+const containersOf = ({ spec }: Pod): readonly Container[] => [
+  ...(spec.containers ?? []),
+  ...(spec.initContainers ?? []),
+];
+
+function podProblems(pod: Pod, old: Pod | undefined, item: LimitRangeItem): readonly string[] {
   if (item.type === 'Pod')
-    return problems(item, { requests: amountsOfPod(spec, 'requests'), limits: amountsOfPod(spec, 'limits') });
+    return newProblems(pod, old, ({ spec }) =>
+      problems(item, { requests: amountsOfPod(spec, 'requests'), limits: amountsOfPod(spec, 'limits') }),
+    );
   if (item.type !== 'Container') return [];
+  const before = byName(old && containersOf(old));
   const found: (readonly string[])[] = [];
   let count = 0;
-  for (const { resources } of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) {
-    const own = problems(item, { requests: parseAmounts(resources.requests), limits: parseAmounts(resources.limits) });
+  for (const container of containersOf(pod)) {
+    const own = newProblems(container, before.get(container.name), ({ resources }) =>
+      problems(item, { requests: parseAmounts(resources.requests), limits: parseAmounts(resources.limits) }),
+    );
     found.push(own);
     count += own.length;
     if (count > SCHEME_LIMITS.maxReportedFaults) break;

@@ -10,6 +10,7 @@ import { copyJson } from '../../scheme/defaults.ts';
 import { isAvailable } from '../../scheme/features.ts';
 import { type Json, type KubeObject, textAt } from '../../scheme/json.ts';
 import type { ObjectMeta } from '../../scheme/meta-v1.ts';
+import type { StaticOrder } from '../configuration/settings.ts';
 import { noteAnswer, noteFailedOpen, noteMutation, type Registered } from '../extensions/audit-notes.ts';
 import { Evaluation, OutOfBudget, requestVariables } from '../extensions/expressions.ts';
 import { EXTENSION_LIMITS } from '../extensions/limits.ts';
@@ -48,13 +49,27 @@ async function webhooksOf<T extends { readonly name: string }>(
   const stored = isExemptFromWebhooks(request)
     ? []
     : await services.objects.list<Configuration<T>>(`${plural}.admissionregistration.k8s.io`);
-  const nameOf = ({ metadata }: Configuration<T>): string => metadata.name ?? '';
-  return [
-    ...staticObjects<Configuration<T>>(services, plural),
-    ...stored.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1)),
-  ]
+  const order = plural === 'mutatingwebhookconfigurations' ? services.settings.manifests?.staticOrder : undefined;
+  return inOrder(staticObjects<Configuration<T>>(services, plural), stored, order)
     .flatMap(({ metadata, webhooks = [] }) => webhooks.map((one) => ({ ...one, configuration: metadata.name ?? '' })))
     .map((one, index) => ({ ...one, index }));
+}
+
+function inOrder<T>(
+  fromFiles: readonly Configuration<T>[],
+  stored: readonly Configuration<T>[],
+  order: StaticOrder = 'StaticFirst',
+): readonly Configuration<T>[] {
+  const byName = (a: Configuration<T>, b: Configuration<T>): number =>
+    (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1;
+  switch (order) {
+    case 'StaticFirst':
+      return [...fromFiles, ...stored.toSorted(byName)];
+    case 'StaticLast':
+      return [...stored.toSorted(byName), ...fromFiles];
+    case 'ByName':
+      return [...fromFiles, ...stored].sort(byName);
+  }
 }
 
 /** Returns the version to send to a webhook, or undefined if the webhook does not match. Errors: ApiError. */

@@ -54,7 +54,7 @@ const namedDecision: Schema = shape(`${PREFIX}.NamedConditionsAwareDecision`, 'T
 
 /** Returns the field of a review's spec that asks for conditions. */
 export const authorizationOptions = (number: number) =>
-  message(number, options, 'Capabilities of the client. Alpha; dropped.', GATED);
+  message(number, options, 'Capabilities of the client. Alpha; ignored.', GATED);
 
 /** The field of a review's status that has the conditions. */
 export const conditionalDecision = message(5, decision, 'Decision with conditions. Alpha; never set.', GATED);

@@ -4,6 +4,7 @@ import { copyJson } from '../../scheme/defaults.ts';
 import { validateAnnotations, validateLabels } from '../../scheme/metadata.ts';
 import { subdomainName } from '../../scheme/names.ts';
 import { serves } from '../gates/serving.ts';
+import { actionStatus } from './action-status.ts';
 import { type Binding, binding } from './binding.ts';
 import type { Pod } from './pod.ts';
 import { setPodCondition } from './pod-conditions.ts';
@@ -16,13 +17,13 @@ export const bindingOf = (): Subresource => ({
   verbs: ['create'],
   kind: { group: '', version: 'v1', kind: 'Binding', schema: binding },
   acceptsStaleParent: true,
-  create: async (body, _parent, { changeParent, cluster }) => {
-    await changeParent((current) => {
+  create: async (body, _parent, { changeParent, cluster, features }) => {
+    const { metadata } = await changeParent((current) => {
       const next = copyJson(current);
       assign(next as Pod, body as Binding, cluster.now());
       return next;
     });
-    return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
+    return actionStatus(metadata?.resourceVersion, features);
   },
 });
 

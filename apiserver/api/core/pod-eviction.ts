@@ -5,6 +5,7 @@ import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { selects, validateLabelSelector } from '../meta/label-selector.ts';
 import { type Eviction, eviction } from '../policy/eviction.ts';
 import type { PodDisruptionBudget } from '../policy/pod-disruption-budget.ts';
+import { actionStatus } from './action-status.ts';
 import type { Pod } from './pod.ts';
 import { setPodCondition } from './pod-conditions.ts';
 
@@ -24,11 +25,11 @@ export const evictionOf = (): Subresource => ({
   name: 'eviction',
   verbs: ['create'],
   kind: { group: 'policy', version: 'v1', kind: 'Eviction', schema: eviction, otherVersions: ['policy/v1beta1'] },
-  create: async (body, parent, { dryRun, cluster }) => {
+  create: async (body, parent, { dryRun, cluster, features }) => {
     const pod = parent as Pod;
     const wanted = body as Eviction;
     const options = deletionOf(wanted, pod.metadata.name ?? '', dryRun);
-    return evict(pod, options, cluster);
+    return actionStatus(await evict(pod, options, cluster), features);
   },
 });
 
@@ -57,13 +58,13 @@ function deletionOf({ metadata, deleteOptions }: Eviction, name: string, dryRun:
   };
 }
 
-async function evict(pod: Pod, deletion: Deletion, cluster: Cluster, attempt = 1): Promise<KubeObject> {
+/** Returns the resource version of the deletion. */
+async function evict(pod: Pod, deletion: Deletion, cluster: Cluster, attempt = 1): Promise<string | undefined> {
   const { phase } = pod.status;
   const hasEnded = phase === 'Succeeded' || phase === 'Failed' || Boolean(pod.metadata.deletionTimestamp);
   if (hasEnded || phase === 'Pending') {
     try {
-      await remove(pod, deletion, { isHeld: !hasEnded, cluster });
-      return SUCCESS;
+      return await remove(pod, deletion, { isHeld: !hasEnded, cluster });
     } catch (error) {
       if (!isConflict(error) || hasEnded || deletion.resourceVersion !== undefined || attempt === MAX_ATTEMPTS)
         throw error;
@@ -79,18 +80,16 @@ async function evict(pod: Pod, deletion: Deletion, cluster: Cluster, attempt = 1
   if (!isFree) await takeFrom(budget, pod, deletion, cluster);
   const isHeld = isFree && budget !== undefined;
   try {
-    await remove(pod, deletion, { isHeld, cluster });
+    return await remove(pod, deletion, { isHeld, cluster });
   } catch (error) {
     const isOurs = isHeld && deletion.resourceVersion === undefined;
     if (isOurs && isConflict(error)) throw stillCounting(budget.metadata.name ?? '');
     throw error;
   }
-  return SUCCESS;
 }
 
 const isConflict = (error: unknown): boolean => error instanceof ApiError && error.reason === 'Conflict';
 
-const SUCCESS: KubeObject = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
 const SEVERAL_BUDGETS =
   'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
 
@@ -101,7 +100,7 @@ async function remove(
   pod: Pod,
   { options, dryRun, resourceVersion }: Deletion,
   { isHeld, cluster }: { readonly isHeld: boolean; readonly cluster: Cluster },
-): Promise<void> {
+): Promise<string | undefined> {
   const object = pod as KubeObject;
   const version = resourceVersion ?? (isHeld ? pod.metadata.resourceVersion : undefined);
   const preconditions = { ...(options['preconditions'] as JsonObject | undefined) };
@@ -126,7 +125,7 @@ async function remove(
     });
     if (version !== undefined) preconditions['resourceVersion'] = (marked as Pod).metadata.resourceVersion ?? '';
   }
-  await cluster.delete(PODS, object, { ...options, preconditions });
+  return cluster.delete(PODS, object, { ...options, preconditions });
 }
 
 /** Errors: ApiError 409, with kube-apiserver's messages for evictions. */

@@ -67,7 +67,11 @@ function servedPart(part: Subresource, features: Features): Subresource {
   if (part.type === 'connect') return part;
   if (part.type === 'action') {
     const create: typeof part.create = (body, parent, action) =>
-      part.create(body, parent, { ...action, changeParent: (one) => action.changeParent(servedWith(features, one)) });
+      part.create(body, parent, {
+        ...action,
+        features,
+        changeParent: (one) => action.changeParent(servedWith(features, one)),
+      });
     return { ...part, create };
   }
   const validation = part.validateUpdate && { validateUpdate: servedWith(features, part.validateUpdate) };

@@ -97,6 +97,10 @@ export function validatePoolName(name: string, field: string): readonly FieldErr
   ];
 }
 
+/** Returns the error for a value that releases before 1.38 accept, and that stored objects may therefore have. */
+const newlyRejected = (error: FieldError): readonly FieldError[] =>
+  serves({ since: '1.38' }) ? [ratcheted(error)] : [];
+
 const IDENTIFIER_TEXT =
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
 
@@ -112,7 +116,7 @@ function validateIdentifier(id: string, field: string): readonly FieldError[] {
 export function validateAttributeName(name: string, field: string): readonly FieldError[] {
   const [first = '', second, ...more] = name.split('/');
   if (second === undefined) return validateIdentifier(first, field);
-  if (more.length > 0) return [ratcheted(fieldInvalid(field, name, 'must not contain more than one slash'))];
+  if (more.length > 0) return newlyRejected(fieldInvalid(field, name, 'must not contain more than one slash'));
   return [
     ...(first === '' ? [fieldInvalid(field, '', 'the domain must not be empty')] : validateDriverName(first, field)),
     ...(second === '' ? [fieldInvalid(field, '', 'the name must not be empty')] : validateIdentifier(second, field)),
@@ -205,9 +209,9 @@ export function validateBindingConditions(
   return errors;
 }
 
-/** Validates an amount of a counter or capacity. A negative one would let other claims take more than there is. */
+/** Validates an amount of a counter or capacity. */
 export const validateAmount = (amount: string, field: string): readonly FieldError[] =>
-  amount.startsWith('-') ? [ratcheted(fieldInvalid(field, amount, 'must be greater than or equal to 0'))] : [];
+  amount.startsWith('-') ? newlyRejected(fieldInvalid(field, amount, 'must be greater than or equal to 0')) : [];
 
 /** Validates the capacities that a claim requests or an allocation consumes. */
 export function validateCapacities(
@@ -216,7 +220,7 @@ export function validateCapacities(
 ): readonly FieldError[] {
   const entries = Object.entries(amounts ?? {});
   const { capacities: most } = RESOURCE_LIMITS;
-  if (entries.length > most) return [ratcheted(fieldTooMany(field, entries.length, most))];
+  if (entries.length > most) return newlyRejected(fieldTooMany(field, entries.length, most));
   return entries.flatMap(([name, amount]) => validateAmount(amount, `${field}[${name}]`));
 }
 

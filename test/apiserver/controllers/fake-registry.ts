@@ -140,7 +140,7 @@ export class FakeRegistry implements Registry {
       ...options,
       dryRun: false,
       changeParent: async (change) =>
-        void (await this.update(definition, namespace, name, (current = parent) => change(current))),
+        (await this.update(definition, namespace, name, (current = parent) => change(current))).object,
     });
   }
 

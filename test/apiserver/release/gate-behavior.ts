@@ -24,6 +24,17 @@ export const GATE_BEHAVIOR: readonly Row[] = [
     PodLevelResourcesFixDefaulting: 'derives Pod-level limits',
     WatchListCompression: 'compresses a watch list',
   }),
+  ...testedIn('apiserver/api/release-1-38.test.ts', {
+    DRAFractionalCapacityRange: 'fractional amounts',
+    DRAListTypeAttributes: 'a list attribute',
+    DRAOptionalNodeOperations: 'skipped operations',
+    InPlacePodVerticalScalingMemoryBackedVolumes: 'resizes a volume in memory',
+    ShardedListAndWatch: 'puts each object in exactly one shard',
+  }),
+  ...testedIn('workloads/release-1-38.test.ts', {
+    InPlacePodVerticalScalingSchedulerPreemption: 'preempts for a deferred resize',
+    StatefulSetRecreateStrategy: 'recreates a StatefulSet',
+  }),
   ...testedIn('apiserver/api/releases.test.ts', {
     ClearingNominatedNodeNameAfterBinding: 'the nomination of a bound Pod',
     MutablePodResourcesForSuspendedJobs: 'new resources for a suspended Job',

@@ -2,7 +2,7 @@ import { type ControllerRevision, controllerRevision } from '../../../apiserver/
 import { type StatefulSet, type StatefulSetStatus, statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { failureOf, forEachBounded } from '../../../apiserver/controller-api/calls.ts';
+import { failureOf, forEachBounded, timestamp } from '../../../apiserver/controller-api/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable as hasFeature } from '../../../apiserver/scheme/features.ts';
@@ -15,6 +15,7 @@ import { scaled } from './deployment-sizes.ts';
 import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
 import { createClaims, lostClaims, ownClaims } from './stateful-claims.ts';
 import { createMember, deleteMember, ordinalOf, restoreIdentity } from './stateful-pods.ts';
+import { reportRecreation } from './stateful-recreate.ts';
 
 /** A set with all the state that a step needs. */
 interface Scene {
@@ -79,10 +80,27 @@ async function applyRetention(tools: Tools, { set, members, replicas, surplus, i
 
 async function manage(tools: Tools, scene: Scene): Promise<void> {
   await applyRetention(tools, scene);
+  if (scene.set.spec.updateStrategy.type === 'Recreate') return recreate(tools, scene);
   if (!(await settle(tools, scene)) || scene.set.spec.updateStrategy.type === 'OnDelete') return;
   const replace = hasFeature(tools.features, { gate: 'MaxUnavailableStatefulSet' }) ? replaceSeveral : replaceOld;
   await replace(tools, scene);
 }
+
+/** Deletes all Pods of old revisions at once, and creates new ones only when the last of them is gone. */
+async function recreate(tools: Tools, scene: Scene): Promise<void> {
+  const { set } = scene;
+  if (!hasFeature(tools.features, { gate: 'StatefulSetRecreateStrategy' })) {
+    const message = `statefulset ${set.metadata.namespace}/${set.metadata.name} uses Recreate strategy but feature gate StatefulSetRecreateStrategy is disabled`;
+    return tools.event(set, { type: 'Warning', reason: 'UnknownStrategy', message });
+  }
+  const old = oldPodsOf(scene);
+  const alive = old.filter(({ metadata }) => !metadata.deletionTimestamp);
+  await forEachBounded(alive, WORKLOAD_LIMITS.podConcurrency, (pod) => deleteMember(tools, set, pod));
+  if (old.length === 0) await settle(tools, scene);
+}
+
+const oldPodsOf = ({ members, surplus, update }: Scene): readonly Pod[] =>
+  [...members.values(), ...surplus].filter((pod) => revisionOf(pod) !== update.metadata.name);
 
 const revisionOf = (pod: Pod): string | undefined => pod.metadata.labels?.[REVISION_HASH];
 
@@ -109,7 +127,9 @@ function sceneOf(
   return {
     set,
     firstUpdated:
-      type === 'OnDelete' ? 0 : (rollingUpdate?.partition ?? [...members.values()].filter(isCurrent).length),
+      type === 'OnDelete' || type === 'Recreate'
+        ? 0
+        : (rollingUpdate?.partition ?? [...members.values()].filter(isCurrent).length),
     members,
     replicas,
     surplus,
@@ -134,9 +154,11 @@ async function settle(tools: Tools, scene: Scene): Promise<boolean> {
     const places = [...members.keys()];
     await forEachBounded(places, WORKLOAD_LIMITS.podConcurrency, (place) => tend(tools, scene, place));
     const count = pacePods(tools, set.spec, { missing: replicas - members.size, pods });
-    await slowStart(freePlaces(members, count), (place) => tend(tools, scene, place));
+    // A quota may admit the missing Pods only after the surplus ones are gone.
+    const failure = await failureOf(slowStart(freePlaces(members, count), (place) => tend(tools, scene, place)));
     const alive = surplus.filter(({ metadata }) => !metadata.deletionTimestamp);
     await forEachBounded(alive, WORKLOAD_LIMITS.podConcurrency, (pod) => deleteMember(tools, set, pod));
+    if (failure !== undefined) throw failure;
     return alive.length === 0 && !pods.some((pod) => hasEnded(pod) && !pod.metadata.deletionTimestamp);
   }
   for (let place = 0; place < replicas; place++) {
@@ -195,8 +217,10 @@ async function replaceOld(tools: Tools, { set, members, replicas, update, isAvai
  */
 async function replaceSeveral(tools: Tools, { set, members, replicas, update, isAvailable }: Scene): Promise<void> {
   const { partition = 0, maxUnavailable = 1 } = set.spec.updateStrategy.rollingUpdate ?? {};
-  const unavailable = replicas - [...members.values()].filter(isAvailable).length;
-  const spare = Math.max(1, scaled(maxUnavailable, replicas, Math.floor)) - unavailable;
+  const firstCounted = hasFeature(tools.features, { since: '1.38' }) ? Math.min(partition, replicas) : 0;
+  const counted = replicas - firstCounted;
+  const unavailable = counted - [...members].filter(([place, pod]) => place >= firstCounted && isAvailable(pod)).length;
+  const spare = Math.max(1, scaled(maxUnavailable, counted, Math.floor)) - unavailable;
   const old = [...members]
     .filter(
       ([place, pod]) =>
@@ -238,6 +262,8 @@ async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Pr
     if (count > 0) status[name] = count;
     else delete status[name];
   }
+  if (hasFeature(tools.features, { gate: 'StatefulSetRecreateStrategy' }))
+    reportRecreation(set, status, { hasOldPods: oldPodsOf(scene).length > 0, isDone, now: timestamp(nowMs) });
   if (!same(status, set.status))
     await tools.update<StatefulSet>(statefulSet, set, (draft) => void (draft.status = status), {
       subresource: 'status',

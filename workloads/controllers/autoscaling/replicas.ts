@@ -138,7 +138,10 @@ function wantedOf(pods: readonly Pod[], { resource, container, target }: Measure
 
 function requestOf(pod: Pod, resource: string, container: string | undefined): number {
   const { metadata, spec } = pod;
-  const whole = container === undefined && spec.resources?.requests ? requestsOf(spec).get(resource) : undefined;
+  const whole =
+    container === undefined && spec.resources?.requests
+      ? requestsOf({ ...spec, overhead: undefined }).get(resource)
+      : undefined;
   if (whole !== undefined) return whole;
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const counted = [...(spec.containers ?? []), ...sidecars].filter(

@@ -117,10 +117,10 @@ function publishedEvictionMs(tools: Tools, claim: ResourceClaim): number {
   return timeMs;
 }
 
-/** A toleration counts only if it names the effect. One without a limit prevails, and otherwise the shortest. */
+/** A toleration without a limit prevails, and otherwise the shortest. */
 function toleratedUntilMs({ tolerations = [] }: ReturnType<typeof devicesOf>[number], taint: DeviceTaint): number {
   const limits = tolerations
-    .filter(({ effect, key }) => effect === 'NoExecute' && (!key || key === taint.key))
+    .filter(({ effect, key }) => (!effect || effect === 'NoExecute') && (!key || key === taint.key))
     .filter(({ operator, value = '' }) => operator === 'Exists' || value === (taint.value ?? ''))
     .map(({ tolerationSeconds }) => Number(tolerationSeconds ?? Number.POSITIVE_INFINITY));
   if (limits.includes(Number.POSITIVE_INFINITY)) return Number.POSITIVE_INFINITY;
