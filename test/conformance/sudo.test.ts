@@ -7,7 +7,7 @@ import { placeOf } from '../../cli/sudo/commands.ts';
 import { COMMAND_NAMES, type CommandName } from '../../config/command-names.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
-import { output, run } from '../kit/process.ts';
+import { output, run, soon } from '../kit/process.ts';
 
 /** Root runs every command that concerns a master on one of another user, from a directory that only root may read. */
 
@@ -67,7 +67,9 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
   let master: Machine;
   const sudo = (line: string) =>
     run(process.execPath, [master.program, ...line.trim().split(' ')], { cwd: at('root'), env, ...WAIT });
-  const assertOwners = (): void => assert.equal(shell(`find data archive ! -uid ${SERVICE}`), '');
+  // A file that the master deletes during the search fails it. A wrong owner lasts.
+  const assertOwners = (): Promise<void> =>
+    soon('the owners', async () => assert.equal(shell(`find data archive ! -uid ${SERVICE}`), ''));
 
   function check(rows: Rows, prepare?: () => unknown): void {
     for (const [name, [args, error]] of Object.entries(rows))
@@ -76,7 +78,7 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
         const { code, stdout, stderr } = await sudo(`${name} ${args}`);
         assert.doesNotMatch(stderr, /EACCES|of root's files/);
         if (code !== 0) assert.match(stderr + stdout, error ?? /^$/);
-        assertOwners();
+        await assertOwners();
       });
   }
 
@@ -121,7 +123,7 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     assert.match((await sudo('status')).stderr, /of root's files/);
     assert.match((await sudo('config set backup-key-file=../data/soft/key')).stderr, /EACCES/);
     assert.equal(shell('rm data/soft data/hard; find root ! -uid 0'), '');
-    assertOwners();
+    await assertOwners();
   });
 
   check(WHILE_STOPPED, () => master.server?.stop());
@@ -136,6 +138,6 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     shell('rm -r data');
     await master.start(['server', '--restore=latest', ...ARCHIVE.replace('=key', `=${at('root/key')}`).split(' ')]);
     await output(sudo('backup now'));
-    assertOwners();
+    await assertOwners();
   });
 });
