@@ -37,11 +37,13 @@ export const returnOldMasters: Episode = async (life, controls) => {
   const hasArchive = isRecovery || successor.archiveUrl !== undefined;
   life.wanted.add(successor);
   controls.setClockSkew(successor, skewMs);
-  if (prng.chance(0.5)) lab.faults['soon cut the power of']?.(successor);
+  const losesPower = prng.chance(0.5);
+  if (losesPower) lab.faults['soon cut the power of']?.(successor);
   if (!(await startSuccessor(life, [successor]))) return failToStart(life, [successor]);
   lab.heal({ disturbsSteps: false });
   await awaitWrites(life, [successor]);
-  if (hasArchive) await awaitArchive(life).then(() => sleep(lab.clock, GENERATION_LIMITS.readArchiveMs));
+  // Otherwise the successor was in the archive when it became ready.
+  if (hasArchive && losesPower) await awaitArchive(life).then(() => sleep(lab.clock, GENERATION_LIMITS.readArchiveMs));
 
   // A clone at another address learns of the successor only from the archive.
   const isClone = originals.length === 1 && hasArchive && prng.chance(0.4);

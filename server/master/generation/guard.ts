@@ -1,5 +1,6 @@
 import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { pollUntil } from '../../host/wait.ts';
 import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
 import type { Reconciler } from '../reconciler/reconciler.ts';
 import { describeGeneration, type Generation, merge, supersedes, threatens } from '../state/generation/generation.ts';
@@ -49,6 +50,8 @@ export class GenerationGuard {
   /** The generations that the last look at the archive found; undefined if it failed. */
   #archivedIds: readonly string[] | undefined;
   #readAtMs = 0;
+  /** Set while the archive does not name the generation that this master has begun. */
+  #isUnannounced: boolean;
 
   constructor(host: GenerationHost, member: GuardedMember, survey: Survey) {
     this.#host = host;
@@ -57,6 +60,9 @@ export class GenerationGuard {
     this.#period = survey.isClusterRunning ? { sinceMs: this.#ledMs, isJoined: true } : undefined;
     this.#peers = survey.peers;
     this.#archivedIds = survey.isArchiveRead ? survey.known.map(({ id }) => id) : undefined;
+    const own = generationOf(host);
+    const isOnlyMaster = host.record().others.length === 0;
+    this.#isUnannounced = isOnlyMaster && own.number > 1 && this.#archivedIds?.includes(own.id) === false;
     this.superseded = new Promise((resolve) => {
       this.#end = resolve;
     });
@@ -83,6 +89,12 @@ export class GenerationGuard {
         reconcile: unlessFenced(() => this.#useArchive()),
       },
     ];
+  }
+
+  /** Waits, for a bounded time, until old masters that start would find this generation in the archive. */
+  async untilAnnounced(): Promise<void> {
+    const wait = { timeoutMs: GENERATION_LIMITS.archiveMs, pauseMs: GENERATION_LIMITS.announcedPollMs };
+    await pollUntil(this.#host.clock, wait, () => !this.#isUnannounced || undefined);
   }
 
   /** Reads only the member's memory, unless something has changed. */
@@ -170,6 +182,7 @@ export class GenerationGuard {
     this.#archivedIds = archived && later.map(({ id }) => id);
     const isListed = archived?.get(timeline)?.some(({ id, number }) => id === own.id && number >= own.number);
     if (isListed === false && timeline !== NO_TIMELINE && own.number > 1) await scout.archive(own, timeline);
+    if (isListed !== undefined && timeline !== NO_TIMELINE) this.#isUnannounced = false;
     // A conflict ends when its timeline is removed, so one without a timeline is not reported.
     for (const [number, generations] of this.#hasLeader ? (archived ?? []) : [])
       for (const generation of generations.filter((other) => number !== NO_TIMELINE && later.includes(other)))

@@ -15,6 +15,13 @@ import { readSealKey } from '../state/keys/authorities.ts';
 import { type Master, updateRecord } from '../state/master.ts';
 import { connectTo } from '../state/store-client.ts';
 
+interface Guarded {
+  readonly member: OpenMember;
+  readonly reconcilers: readonly Reconciler[];
+  /** Needs the reconcilers to run. */
+  untilAnnounced(): Promise<void>;
+}
+
 /**
  * Calls `start` unless a later generation has replaced the master's cluster. The member that it returns also ends when
  * the master learns of one. Errors: ExitError; those of `start`.
@@ -22,7 +29,7 @@ import { connectTo } from '../state/store-client.ts';
 export async function startGuarded(
   master: Master,
   { start, components }: { readonly start: () => Promise<OpenMember>; readonly components: Components },
-): Promise<{ readonly member: OpenMember; readonly reconcilers: readonly Reconciler[] }> {
+): Promise<Guarded> {
   let backup: OpenMember['backup'] | undefined;
   const host = hostOf(master, () => backup?.workingTimeline);
   const readStored = (): Promise<Generation> =>
@@ -43,6 +50,7 @@ export async function startGuarded(
   return {
     member: { ...member, ended: Promise.race([member.ended, superseded]) },
     reconcilers: [...guard.reconcilers, secessionReconciler(master, member)],
+    untilAnnounced: () => guard.untilAnnounced(),
   };
 }
 

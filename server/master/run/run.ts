@@ -84,10 +84,11 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
   const stopped = new Promise<Ending>((resolve) => {
     end = resolve;
   });
-  const { member, reconcilers: ofGeneration } = await startGuarded(placed, {
+  const guarded = await startGuarded(placed, {
     start: () => startVoter(placed, { runtime: followingEtcd(runtime, placed.record), components }),
     components,
   });
+  const { member, reconcilers: ofGeneration } = guarded;
   const { kv } = member;
   const reconcilers = new Reconcilers({ clock: machine.clock, logger, kv });
   components.defer(() => reconcilers.stop());
@@ -117,6 +118,7 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
   const ready = server.ready.then(async () => {
     // The founder's flags become the cluster's before any master can join.
     if (isFounder) for (const reconciler of ofSettings) await reconciler.reconcile();
+    await guarded.untilAnnounced();
     machine.print(await completeStart(master, kv, { preshared, exits: process.exitsWhenReady }));
   });
   // These need no API server, and may be what repairs it.

@@ -3,6 +3,8 @@ export const GENERATION_LIMITS = {
   /** How long a master waits for another master, and for the archive. A start is delayed by no more. */
   peerMs: 2_000,
   archiveMs: 3_000,
+  /** How often a restored master checks whether it has announced its generation, before it reports that it is ready. */
+  announcedPollMs: 50,
   /** How often it visits the masters of earlier generations, and reads the archive. */
   visitMs: 5_000,
   readArchiveMs: 10_000,
