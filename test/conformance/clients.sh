@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Unpacks the real clients and servers that the acceptance tests run into .cache/clients. They come from Debian,
-# conda-forge and npm. Only debootstrap is installed on the system, and a second run does nothing.
+# conda-forge, npm, PyPI and Go's module proxy.
+# Only debootstrap is installed on the system, and a second run does nothing.
 #   clients.sh          prints the folder
 #   clients.sh --env    prints the variables that name each program
 # A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together. A released suite
@@ -123,6 +124,15 @@ from_conda() { # name packages
   echo "$2" > "$cache/$1/.done"
 }
 
+from_pypi() { # name requirements
+  ! cmp --silent "$cache/$1/.done" "$2" || return 0
+  echo "clients: fetching the Python packages of $2" >&2
+  python3 -m venv --clear "$(realpath "$cache")/$1"
+  "$cache/$1/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --only-binary :all: -r "$2" >&2
+  cp "$2" "$cache/$1/.done"
+}
+
+from_pypi pypi test/conformance/failover/requirements.txt
 from_npm npm 'etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1 vitest@3.2.4'
 from_npm jest jest@30.5.2
 from_conda conda 'minio-server=2025.01.20.14.49.07 kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3'

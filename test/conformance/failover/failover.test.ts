@@ -1,0 +1,27 @@
+import { join } from 'node:path';
+import { describe } from 'node:test';
+import { clientAt } from '../../kit/cluster.ts';
+import { createInstallation } from '../../kit/installation.ts';
+import { goProgram } from '../go/programs.ts';
+import { configMapsIn, keysIn, widgetsIn } from './items.ts';
+import type { Client } from './subject.ts';
+import { failoverSuite } from './suite.ts';
+
+const SCRIPTS = join(import.meta.dirname, '../../../../test/conformance/failover');
+
+const go =
+  (name: string): Client['command'] =>
+  async () => [await goProgram(name)];
+const python =
+  (file: string): Client['command'] =>
+  async () => [clientAt('pypi/bin/python'), '-B', join(SCRIPTS, file)];
+
+const installation = await createInstallation(3);
+
+describe('client libraries', () =>
+  failoverSuite(installation, [
+    { name: 'controller-runtime', command: go('operator'), itemsIn: configMapsIn },
+    { name: 'clientv3', command: go('etcdlock'), itemsIn: keysIn },
+    { name: 'python', command: python('python_client.py'), itemsIn: configMapsIn },
+    { name: 'kopf', command: python('kopf_operator.py'), itemsIn: widgetsIn, mayOverlap: true, keepsUnlisted: true },
+  ]));
