@@ -17,6 +17,7 @@ jobs:
         stage:
           - test
           - check
+          - go-python
           - newest-node
           - acceptance
     runs-on: ubuntu-latest
@@ -27,6 +28,11 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        if: matrix.stage == 'go-python' || matrix.stage == 'acceptance'
+        with:
+          go-version: stable
+          cache-dependency-path: test/conformance/go/go.sum
       - uses: mamba-org/setup-micromamba@v2
         if: matrix.stage == 'acceptance'
         with:

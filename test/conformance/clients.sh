@@ -132,6 +132,8 @@ from_pypi() { # name requirements
   cp "$2" "$cache/$1/.done"
 }
 
+# Tests build their Go programs in namespaces without a network.
+if command -v go >/dev/null; then bash test/conformance/go/go.sh mod download >&2; fi
 from_pypi pypi test/conformance/failover/requirements.txt
 from_npm npm 'etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1 vitest@3.2.4'
 from_npm jest jest@30.5.2

@@ -1,4 +1,5 @@
 """Server-side apply with the Kubernetes client of Python: apply.py KUBECONFIG. Prints what happens, a line a step."""
+
 import json
 import sys
 

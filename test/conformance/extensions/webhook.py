@@ -1,4 +1,5 @@
 """An admission webhook as people write them in Python: webhook.py CERTIFICATE KEY. Prints its address."""
+
 import base64
 import json
 import ssl
@@ -11,7 +12,9 @@ class Hook(BaseHTTPRequestHandler):
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["request"]
         answer = {"uid": review["uid"], "allowed": True}
         if self.path.split("?")[0] == "/mutate":
-            patch = [{"op": "add", "path": "/metadata/annotations", "value": {"python.example/seen": review["operation"]}}]
+            patch = [
+                {"op": "add", "path": "/metadata/annotations", "value": {"python.example/seen": review["operation"]}}
+            ]
             answer.update(patchType="JSONPatch", patch=base64.b64encode(json.dumps(patch).encode()).decode())
         elif (review["object"].get("data") or {}).get("colour") == "grey":
             answer.update(allowed=False, status={"code": 400, "message": "grey is no colour"}, warnings=["look again"])

@@ -24,7 +24,9 @@ export async function askGo<Response>(name: string, requests: readonly unknown[]
 
 async function build(name: string): Promise<string> {
   const path = join(ROOT, '.cache/go', name);
-  const args = [join(ROOT, 'test/conformance/go/go.sh'), 'build', '-o', path, `./${name}`];
-  await output(run('bash', args, { timeoutMs: BUILD_TIMEOUT_MS }));
+  const script = join(ROOT, 'test/conformance/go/go.sh');
+  // Builds take turns, because each would otherwise compile the shared libraries.
+  const args = [script, 'bash', script, 'build', '-o', path, `./${name}`];
+  await output(run('flock', args, { timeoutMs: BUILD_TIMEOUT_MS }));
   return path;
 }

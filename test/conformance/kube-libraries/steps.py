@@ -1,6 +1,8 @@
 """Daily work with Python's client. Each step prints a line; argument: a kubeconfig."""
+
 import sys
 import time
+
 from kubernetes import client, config, watch
 
 config.load_kube_config(sys.argv[1])

@@ -1,4 +1,5 @@
 """What python3-etcd3 (gRPC) can do, on one store: a line of JSON for each step, with nothing in it that is a store's own."""
+
 import io
 import json
 import sys
@@ -20,7 +21,7 @@ def failure(call):
         call()
         return "no failure"
     except Exception as error:
-        return "%s %s" % (type(error).__name__, getattr(error, "details", lambda: "")())
+        return "{} {}".format(type(error).__name__, getattr(error, "details", lambda: "")())
 
 
 def text(value):
@@ -40,7 +41,7 @@ say("missing", got=client.get("p/none"))
 say("put_if_not_exists", new=client.put_if_not_exists("p/b", "1"), again=client.put_if_not_exists("p/b", "2"))
 say("replace", wrong=client.replace("p/b", "x", "y"), right=client.replace("p/b", "1", "3"))
 for i in range(5):
-    client.put("p/many/%d" % i, "v%d" % (9 - i))
+    client.put(f"p/many/{i}", f"v{9 - i}")
 for order in ("ascend", "descend"):
     for target in ("key", "version", "create", "mod", "value"):
         found = client.get_prefix("p/many/", sort_order=order, sort_target=target)
@@ -59,10 +60,15 @@ say("txn", ok=ok, kinds=[type(a).__name__ for a in answers], got=text(answers[1]
 ok, answers = client.transaction(compare=[t.value("p/a") == "no"], success=[], failure=[t.get("p/a")])
 say("txn", ok=ok, got=[text(v) for v, _ in answers[0]])
 ok, answers = client.transaction(
-    compare=[], success=[t.txn(compare=[t.value("p/a") == "2"], success=[t.put("p/nested", "1")], failure=[])], failure=[]
+    compare=[],
+    success=[t.txn(compare=[t.value("p/a") == "2"], success=[t.put("p/nested", "1")], failure=[])],
+    failure=[],
 )
 say("nested txn", ok=ok, nested=answers[0].response_txn.succeeded)
-say("duplicate", failure=failure(lambda: client.transaction(compare=[], success=[t.put("k", "1"), t.put("k", "2")], failure=[])))
+say(
+    "duplicate",
+    failure=failure(lambda: client.transaction(compare=[], success=[t.put("k", "1"), t.put("k", "2")], failure=[])),
+)
 say("delete", missing=client.delete("p/none"), there=client.delete("p/t"), many=client.delete_prefix("p/many/").deleted)
 
 # Watches: from the past, on a prefix, once, with a callback, and one that is behind a compaction.
@@ -91,7 +97,9 @@ say("compacted", failure=failure(lambda: client.compact(1)))
 # Leases and locks.
 lease = client.lease(60)
 client.put("l/a", "1", lease=lease)
-say("lease", ttl=lease.ttl, granted=lease.granted_ttl, left=lease.remaining_ttl > 55, keys=[text(k) for k in lease.keys])
+say(
+    "lease", ttl=lease.ttl, granted=lease.granted_ttl, left=lease.remaining_ttl > 55, keys=[text(k) for k in lease.keys]
+)
 say("refresh", ttl=[r.TTL for r in lease.refresh()])
 lease.revoke()
 say("revoked", value=client.get("l/a"), info=client.get_lease_info(lease.id).TTL)
@@ -118,7 +126,9 @@ say("status", leader=status.leader is not None, size=status.db_size > 0, index=s
 client.defragment()
 say("alarms", none=list(client.list_alarms()))
 alarm = list(client.create_alarm())
-say("alarm", kind=alarm[0].alarm_type, put=failure(lambda: client.put("x", "1")), left=list(client.disarm_alarm()) != [])
+say(
+    "alarm", kind=alarm[0].alarm_type, put=failure(lambda: client.put("x", "1")), left=list(client.disarm_alarm()) != []
+)
 client.put("x", "1")
 file = io.BytesIO()
 client.snapshot(file)

@@ -1,4 +1,5 @@
 """What python3-etcd3gw (the JSON gateway) can do, on one store: a line of JSON for each step, with nothing of a store's own."""
+
 import json
 import sys
 import threading
@@ -40,7 +41,7 @@ say("metadata", got=meta(client.get("g/a", metadata=True)))
 say("create", new=client.create("g/b", "1"), again=client.create("g/b", "2"))
 say("replace", wrong=client.replace("g/b", "x", "y"), right=client.replace("g/b", "1", "3"))
 for i in range(3):
-    client.put("g/many/%d" % i, "v%d" % (9 - i))
+    client.put(f"g/many/{i}", f"v{9 - i}")
 for order in ("ascend", "descend"):
     for target in ("key", "version", "create", "mod", "value"):
         found = client.get_prefix("g/many/", sort_order=order, sort_target=target)
@@ -73,7 +74,7 @@ say("watch_once times out", failure=failure(lambda: client.watch_once("w/never",
 
 lease = client.lease(60)
 client.put("l/a", "1", lease=lease)
-say("lease", left=lease.ttl() > 55, keys=[text(k) for k in lease.keys()], refresh=lease.refresh())
+say("lease", left=lease.ttl() > 55, keys=list(map(text, lease.keys())), refresh=lease.refresh())
 say("revoke", done=lease.revoke(), value=client.get("l/a"), ttl=lease.ttl())
 say("revoked twice", failure=failure(lease.revoke))
 short = client.lease(2)
@@ -85,7 +86,10 @@ say("expired", value=client.get("l/short"))
 with client.lock(id="door", ttl=20) as held:
     say("lock", acquired=held.is_acquired(), second=client.lock(id="door", ttl=5).acquire(), refresh=held.refresh())
 again = client.lock(id="door", ttl=5)
-say("unlocked", acquired=again.acquire(), released=again.release())  # a lease that runs out later would shift the revisions of the next script
+# A lease that runs out later would shift the revisions of the next script.
+say("unlocked", acquired=again.acquire(), released=again.release())
 say("no key", failure=failure(lambda: client.put("", "x")))
-say("no lease", failure=failure(lambda: client.post(client.get_url("/kv/put"), json={"key": _encode("x"), "lease": 77})))
+say(
+    "no lease", failure=failure(lambda: client.post(client.get_url("/kv/put"), json={"key": _encode("x"), "lease": 77}))
+)
 say("no path", failure=failure(lambda: client.post(client.get_url("/kv/fly"), json={})))
