@@ -1,8 +1,9 @@
 import { Pacer } from '../../io/pacer.ts';
-import { notFound } from '../errors.ts';
+import { ApiError, notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
-import type { StoredValue } from '../store/object-store.ts';
+import type { StoredValue, WriteResult } from '../store/object-store.ts';
+import { isStoreFull } from '../store/store-failure.ts';
 import { admitMutation, admitValidation } from './admit.ts';
 import { countWrite } from './counted-write.ts';
 import { checkDeletePreconditions, planDeletion, validateDeleteOptions } from './deletion.ts';
@@ -48,8 +49,7 @@ async function tryDelete(
   stored: StoredValue,
   options: DeleteOptions,
 ): Promise<Attempt<Deleted>> {
-  const { definition, namespace, name } = target;
-  const { strategy } = definition;
+  const { definition } = target;
   const pacer = new Pacer(parts.clock);
   const base = await parts.reads.decodeForWrite(definition, stored);
   const old = base.object;
@@ -63,26 +63,71 @@ async function tryDelete(
   if (step.type === 'pending') return { done: true, object: old, gone: false };
   const { object } = step;
   const gone = step.type === 'remove';
-  const loss = gone ? undefined : lossOnRewrite(definition, object, base);
-  if (loss !== undefined) throw loss;
+  const isMarked = !gone || step.isMarked;
+  const loss = isMarked ? lossOnRewrite(definition, object, base) : undefined;
+  if (loss !== undefined && !gone) throw loss;
   if (options.dryRun === true) return { done: true, object, gone };
+  const deletion: Deletion = { parts, target, stored, object };
+  if (gone) return isMarked && loss === undefined ? markAndRemove(deletion) : remove(deletion);
+  const result = await mark(deletion);
+  return result.done ? { done: true, object, gone } : result;
+}
+
+/** An admitted deletion of `stored`, which leaves the object in the state `object`. */
+interface Deletion {
+  readonly parts: RegistryParts;
+  readonly target: WriteTarget;
+  readonly stored: StoredValue;
+  readonly object: KubeObject;
+}
+
+/** Stores the object, and gives it its new resourceVersion. */
+async function mark({ parts, target, stored, object }: Deletion): Promise<WriteResult> {
+  const { definition, namespace, name } = target;
   const key = parts.reads.keyOf(definition, namespace, name);
-  const store = parts.caches.storeOf(definition);
-  if (gone) {
-    const result = await countWrite(parts, target, { before: stored }, () =>
-      store.delete(key, stored.revision, storeCallOf(target)),
-    );
-    if (!result.done) return result;
-    await strategy.released?.(old);
-    return { done: true, object, gone, removedAt: String(result.revision) };
-  }
-  const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
+  const ttlSeconds = definition.strategy.ttlSeconds?.(object) ?? 0;
   const bytes = await withConversions(() => bytesForStore(definition, object));
   // The mark of a deletion counts as no growth, so that it is never rejected.
   const result = await countWrite(parts, target, { before: stored, after: stored.value }, () =>
-    store.update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target)),
+    parts.caches.storeOf(definition).update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target)),
+  );
+  if (result.done) metaOf(object).resourceVersion = String(result.revision);
+  return result;
+}
+
+async function remove(
+  { parts, target, stored, object }: Deletion,
+  call = storeCallOf(target),
+): Promise<Attempt<Deleted>> {
+  const { definition, namespace, name } = target;
+  const key = parts.reads.keyOf(definition, namespace, name);
+  const result = await countWrite(parts, target, { before: stored }, () =>
+    parts.caches.storeOf(definition).delete(key, stored.revision, call),
   );
   if (!result.done) return result;
-  metaOf(object).resourceVersion = String(result.revision);
-  return { done: true, object, gone };
+  await definition.strategy.released?.(object);
+  return { done: true, object, gone: true, removedAt: String(result.revision) };
+}
+
+/**
+ * Stores the final state before it removes the object. Controllers rely on seeing a Pod's deletionTimestamp, and a
+ * kubelet on seeing that its grace period has ended. An object whose final state does not fit is removed all the same.
+ */
+async function markAndRemove(deletion: Deletion): Promise<Attempt<Deleted>> {
+  const { parts, target, stored, object } = deletion;
+  const marked = await mark(deletion).catch((error: unknown) => {
+    if (isStoreFull(error) || (error instanceof ApiError && error.code === 413)) return undefined;
+    throw error;
+  });
+  if (marked === undefined) return remove(deletion);
+  if (!marked.done) return marked;
+  // A client that disconnects now must not leave the object behind.
+  const call = { ...storeCallOf(target), signal: undefined };
+  const result = await remove({ ...deletion, stored: { ...stored, revision: marked.revision } }, call);
+  if (result.done) return result;
+  // Whoever saw the mark may have removed the object, and even created its successor.
+  const current = result.current && (await parts.reads.decodeForWrite(target.definition, result.current)).object;
+  return current !== undefined && metaOf(current).uid === metaOf(object).uid
+    ? result
+    : { done: true, object, gone: true };
 }

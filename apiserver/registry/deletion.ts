@@ -14,8 +14,8 @@ const ORPHAN = 'orphan';
 const FOREGROUND = 'foregroundDeletion';
 
 export type DeletionStep =
-  /** The object is removed now, and this is its final state. */
-  | { readonly type: 'remove'; readonly object: KubeObject }
+  /** The object is removed now, and this is its final state. Watchers see that state first if `isMarked`. */
+  | { readonly type: 'remove'; readonly object: KubeObject; readonly isMarked: boolean }
   /** The object stays in this state until its finalizers are removed and its grace period is over. */
   | { readonly type: 'mark'; readonly object: KubeObject }
   /** It is being deleted already and this request changes nothing. */
@@ -38,14 +38,19 @@ export function planDeletion(
     if (isNamespace(definition)) setPropagationFinalizers(definition, object, wanted);
     return { type: 'mark', object };
   }
-  const graceful = strategy.gracePeriodSeconds === undefined ? undefined : shorten(definition, object, options, nowMs);
+  const isGraceful = strategy.gracePeriodSeconds !== undefined && !hasNoGraceLeft(metaOf(old));
+  const graceful = isGraceful ? shorten(definition, object, options, nowMs) : 0;
   if (graceful === 'pending') return { type: 'pending' };
   setPropagationFinalizers(definition, object, options);
-  if (graceful !== undefined && graceful > 0) return { type: 'mark', object };
-  if (finalizersOf(object).length === 0) return { type: 'remove', object: graceful === undefined ? old : object };
-  if (graceful === undefined) markAsDeleting(object, nowMs);
+  if (graceful > 0) return { type: 'mark', object };
+  if (finalizersOf(object).length === 0)
+    return { type: 'remove', object: isGraceful ? object : old, isMarked: isGraceful };
+  if (!isGraceful) markAsDeleting(object, nowMs);
   return sameDeletion(object, old) ? { type: 'pending' } : { type: 'mark', object };
 }
+
+const hasNoGraceLeft = ({ deletionTimestamp = '', deletionGracePeriodSeconds }: ObjectMeta): boolean =>
+  deletionTimestamp !== '' && (typeof deletionGracePeriodSeconds !== 'number' || deletionGracePeriodSeconds === 0);
 
 const isNamespace = ({ group, kind }: ResourceDefinition): boolean => group === '' && kind === 'Namespace';
 
@@ -117,11 +122,10 @@ function shorten(
     metadata.deletionGracePeriodSeconds = granted;
     return granted;
   }
-  const current = metadata.deletionGracePeriodSeconds;
-  if (typeof current !== 'number') return 0;
-  if (requested === undefined) return finalizersOf(object).length === 0 && current === 0 ? 0 : 'pending';
+  const { deletionGracePeriodSeconds: current = 0 } = metadata;
+  if (requested === undefined) return 'pending';
   let period = requested < 0 ? 1 : requested;
-  if (period >= current) return current === 0 && finalizersOf(object).length === 0 ? 0 : 'pending';
+  if (period >= current) return 'pending';
   // A time that was cut off does not reveal when the deletion began.
   let until = (deletion === LAST_TIME ? nowMs : Date.parse(deletion) - current * 1000) + period * 1000;
   if (until < nowMs) {
@@ -180,4 +184,4 @@ function raiseGeneration(metadata: ObjectMeta): void {
   if (generation > 0) metadata.generation = nextGeneration(generation);
 }
 
-const sameDeletion = (a: KubeObject, b: KubeObject): boolean => writeJson(a) === writeJson(b);
+const sameDeletion = (a: KubeObject, b: KubeObject): boolean => writeJson(metaOf(a)) === writeJson(metaOf(b));

@@ -87,6 +87,13 @@ describe('the deletion state machine', () => {
       { finalizers: ['orphan'], deletionTimestamp: T0, deletionGracePeriodSeconds: 0 },
     ],
     ['grace', graceful, {}, {}, 'mark', { deletionTimestamp: '2026-01-01T00:00:30Z', deletionGracePeriodSeconds: 30 }],
+    [
+      'the policy changes after the grace period',
+      graceful,
+      { finalizers: ['foregroundDeletion'], deletionTimestamp: T0, deletionGracePeriodSeconds: 0 },
+      { propagationPolicy: 'Background' },
+      'remove',
+    ],
     ['no grace', graceful, {}, { gracePeriodSeconds: 0 }, 'remove'],
     [
       'negative grace is one second',
