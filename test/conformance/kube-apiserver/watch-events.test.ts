@@ -2,13 +2,12 @@ import assert from 'node:assert/strict';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
 import { Prng } from '../../../base/prng.ts';
 import { type Send, sendTo, startWholeServer, type WholeServer } from '../../apiserver/kit/server.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson } from '../../kit/etcd.ts';
 import { KUBE_APISERVER, type KubeApiserver, startKubeApiserver, TOKEN } from './kit.ts';
-import { drawLife, KINDS, observe, WIDGETS } from './watch-events.ts';
+import { agrees, drawLife, KINDS, observe, WIDGETS } from './watch-events.ts';
 
 const LIVES = 25;
 const SEED = Number(process.env['KEELSON_SEED'] ?? 1);
@@ -53,7 +52,7 @@ describe('a watcher sees the same events as on kube-apiserver', { skip: KUBE_API
       const lives = new Map(names.map((name) => [name, drawLife(kind, name, prng)]));
       const [actual, expected] = await Promise.all([observe(keelson.send, kind, lives), observe(real, kind, lives)]);
       const differences = names
-        .filter((name) => !isDeepStrictEqual(actual.get(name), expected.get(name)))
+        .filter((name) => !agrees(actual.get(name), expected.get(name)))
         .map((name) =>
           JSON.stringify(
             {

@@ -1,6 +1,7 @@
 /** Generates the lives of objects, and records what a watcher sees of them. */
 
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import type { Prng } from '../../../base/prng.ts';
 import type { Answer, Send } from '../../apiserver/kit/server.ts';
 import { eventually } from '../../kit/process.ts';
@@ -154,6 +155,21 @@ export async function observe(
   const events = await eventually('all events', watch, WAIT);
   const eventsOf = (name: string) => events.filter((each) => each.object.metadata.name === name).map(describeEvent);
   return new Map([...codes].map(([name, own]) => [name, { codes: own, events: eventsOf(name) }]));
+}
+
+/**
+ * Keelson may lack an event that repeats a state. kube-apiserver stores a new claim without its default phase, so the
+ * next update writes even if it changes nothing.
+ */
+export function agrees(keelson: Seen | undefined, real: Seen | undefined): boolean {
+  assert.ok(keelson && real);
+  const changesOf = ({ events }: Seen) =>
+    events.filter((event, i) => event !== events[i - 1]?.replace('ADDED', 'MODIFIED'));
+  return (
+    isDeepStrictEqual(keelson.codes, real.codes) &&
+    isDeepStrictEqual(changesOf(keelson), changesOf(real)) &&
+    keelson.events.length <= real.events.length
+  );
 }
 
 function describeEvent({ type, object: { metadata, spec, status } }: Answer['body']): string {
