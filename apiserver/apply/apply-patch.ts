@@ -10,7 +10,7 @@ import { allowedByLastApplied, refreshLastApplied } from './last-applied.ts';
 import { type ManagedKind, withoutUnmanagedFields } from './managed-kind.ts';
 import { isSameManager, type Manager, type ManagerId, storedManagers, withManager, writeManagers } from './managers.ts';
 import { merge } from './merge.ts';
-import { withAppliedNulls } from './nulls.ts';
+import { withoutInvalidNulls } from './nulls.ts';
 import { type Change, type Conflict, changeOwners, fitToSchema } from './ownership.ts';
 import { prune } from './prune.ts';
 import { updated, type Writer } from './track-update.ts';
@@ -99,7 +99,8 @@ function* applyOnce(
   yield;
   const pruned = last === undefined ? merged : yield* prune(kind, merged, claimed, last);
   yield;
-  const object = pruned === merged ? merged : (withAppliedNulls(kind.schema, pruned, patch) as KubeObject);
+  const object =
+    pruned === merged || !kind.schemaChanges ? pruned : (withoutInvalidNulls(kind.schema, pruned, patch) as KubeObject);
   yield;
   const change: Change = yield* changeOwners(kind, claimed, live, object, id);
   yield;

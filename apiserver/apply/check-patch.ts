@@ -54,7 +54,7 @@ function checkFields(schema: Schema, object: JsonObject, path: string, faults: s
     const of = fieldSchema(schema, name);
     const at = `${path}.${name}`;
     if (of === undefined) faults.push(`${at}: field not declared in schema`);
-    else if (value !== undefined) check(of, value, at, faults);
+    else if (value !== undefined) check(inside(schema, of), value, at, faults);
   }
 }
 
@@ -76,9 +76,13 @@ function checkItems(schema: Schema, list: readonly Json[], path: string, faults:
         return;
       }
     }
-    check(itemSchema(schema), item, path + name, faults);
+    check(inside(schema, itemSchema(schema)), item, path + name, faults);
   }
 }
+
+/** Below a schema that preserves unknown fields, a patch may have them at any depth. They are pruned later. */
+const inside = (outer: Schema, inner: Schema): Schema =>
+  outer.preserveUnknownFields && inner.name === undefined ? { ...inner, preserveUnknownFields: true } : inner;
 
 /** Reports whether any value is accepted: quantities, times, raw JSON, and values without a schema. */
 const isUntyped = (schema: Schema): boolean => {

@@ -18,8 +18,8 @@ export interface ManagedKind {
   /** The schema may have changed since managers were recorded (custom resources). */
   readonly schemaChanges: boolean;
   /**
-   * Converts the object to another version, and returns that version's schema. Returns undefined if it is no longer
-   * served.
+   * Converts the object to another version, and returns that version's schema. Returns undefined if it no longer
+   * exists.
    */
   readonly inVersion: (object: KubeObject, apiVersion: string) => VersionedObject | undefined;
 }

@@ -35,8 +35,12 @@ export const managerKey = ({ manager, operation, subresource, apiVersion }: Mana
   JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion]);
 
 /** Returns the managers in the metadata of a stored object. Their sets are in their one form already. */
-export const storedManagers = (object: KubeObject): readonly Manager[] =>
-  entriesOf(object).map((entry) => managerOf(entry, (entry['fieldsV1'] ?? NO_FIELDS) as FieldSet));
+export function storedManagers(object: KubeObject): readonly Manager[] {
+  const managers = entriesOf(object).map((entry) => managerOf(entry, (entry['fieldsV1'] ?? NO_FIELDS) as FieldSet));
+  // A write to a Scale can leave a second entry of a manager, without a time. As in Kubernetes, the last one counts.
+  if (managers.every(({ time }) => time !== undefined)) return managers;
+  return [...new Map(managers.map((manager) => [managerKey(manager), manager])).values()];
+}
 
 /**
  * Parses the managers that a client sent. Returns undefined if they are invalid or too much work. Source: managedfields

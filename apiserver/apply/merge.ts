@@ -1,6 +1,16 @@
-import { isObject, type Json, type JsonObject, ownOf, setOwn } from '../scheme/json.ts';
+import { isArray, isObject, type Json, type JsonObject, ownOf, setOwn } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { fieldSchema, formBySchema, formOf, isAtomic, isBare, itemSchema, itemsOf, listKeys } from './parts.ts';
+import {
+  fieldSchema,
+  formBySchema,
+  formOf,
+  isAtomic,
+  isBare,
+  itemElement,
+  itemSchema,
+  itemsOf,
+  listKeys,
+} from './parts.ts';
 import type { PathElement } from './path-element.ts';
 
 /**
@@ -34,9 +44,14 @@ function mergeLists(schema: Schema, live: Json, patch: Json): Json | undefined {
   const keys = listKeys(schema) ?? [];
   const [under, over] = [itemsOf(schema, keys, live), itemsOf(schema, keys, patch)];
   const merged: Json[] = [];
-  for (const element of mergedOrder([...under.keys()], [...over.keys()])) {
+  const items = isArray(live) ? live : [];
+  const elements =
+    under.size === items.length ? [...under.keys()] : items.map((item) => itemElement(schema, keys, item));
+  // Items that share a name keep their places, unless the patch names them.
+  const untouched = items.filter((_, i) => !over.has(elements[i] ?? '')).values();
+  for (const element of mergedOrder(elements, [...over.keys()])) {
     const [old = [], next] = [under.get(element), over.get(element)?.[0]];
-    if (next === undefined) for (const item of old) merged.push(item);
+    if (next === undefined) merged.push(untouched.next().value ?? null);
     else {
       // Items that share a name are replaced together.
       const value = mergeValues(itemSchema(schema), old.length === 1 ? old[0] : undefined, next);
@@ -53,13 +68,15 @@ function mergeLists(schema: Schema, live: Json, patch: Json): Json | undefined {
 function mergedOrder(live: readonly PathElement[], patch: readonly PathElement[]): readonly PathElement[] {
   const [inLive, inPatch] = [new Set(live), new Set(patch)];
   const shared = patch.filter((element) => inLive.has(element));
-  const order = new Set<PathElement>();
+  const order: PathElement[] = [];
+  const placed = new Set<PathElement>();
   let [l, p, s] = [0, 0, 0];
   while (l < live.length || p < patch.length) {
     const [left, right] = [live[l], patch[p]];
     if (left !== undefined && right !== undefined) {
       if (left === right) {
-        order.add(left);
+        order.push(left);
+        placed.add(left);
         l++;
         p++;
         s++;
@@ -73,17 +90,18 @@ function mergedOrder(live: readonly PathElement[], patch: readonly PathElement[]
     }
     if (left !== undefined) {
       if (!inPatch.has(left)) {
-        order.add(left);
+        order.push(left);
         l++;
         continue;
       }
-      if (order.has(left)) l++;
+      if (placed.has(left)) l++;
     }
     if (right !== undefined) {
-      order.add(right);
+      order.push(right);
+      placed.add(right);
       p++;
       if (shared[s] === right) s++;
     }
   }
-  return [...order];
+  return order;
 }

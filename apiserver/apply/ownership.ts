@@ -48,7 +48,7 @@ export function* changeOwners(
     const { apiVersion } = manager;
     if (!versions.has(apiVersion)) versions.set(apiVersion, compareIn(kind, apiVersion, before, after));
     const changes = versions.get(apiVersion);
-    // The version is no longer served, so the fields managed in it are dropped.
+    // The version no longer exists, so the fields managed in it are dropped.
     if (changes === undefined) continue;
     const taken = intersection(manager.fields, changes.written);
     if (!isEmpty(taken)) conflicts.push({ manager, fields: taken });
@@ -117,7 +117,8 @@ function fitted(schema: Schema, set: FieldSet): FieldSet {
     const inner = set[element] as FieldSet;
     if (element === '.' || isEmpty(inner)) continue;
     const of = element.startsWith('f:') ? fieldSchema(schema, element.slice(2)) : itemSchema(schema);
-    if (of === undefined || Object.keys(shapeOf(of)).length === 0) continue;
+    // A value without a type may be a map, whose fields have their own managers.
+    if (of === undefined || shapeOf(of).type === undefined) continue;
     const fit = isAtomic(of, formBySchema(of)) ? {} : fitted(of, inner);
     if (fit !== inner) (changed ??= { ...set })[element] = fit;
   }

@@ -75,7 +75,8 @@ export function fieldSchema(schema: Schema, name: string): Schema | undefined {
   if (named !== undefined) return named;
   const { properties, additionalProperties, preserveUnknownFields } = shape;
   if (typeof additionalProperties === 'object') return additionalProperties;
-  const isOpen = additionalProperties === true || preserveUnknownFields === true || properties === undefined;
+  const isOpen =
+    additionalProperties === true || preserveUnknownFields === true || Object.keys(properties ?? {}).length === 0;
   return isOpen && additionalProperties !== false ? UNKNOWN : undefined;
 }
 
@@ -104,9 +105,10 @@ function keyedElement(schema: Schema, keys: readonly string[], item: Json): Path
   const found: [string, Json][] = [];
   for (const key of keys) {
     const { default: byDefault, unset } = ownOf(shapeOf(schema).properties ?? {}, key) ?? {};
-    const value = ownOf(item, key) ?? byDefault ?? unset;
+    const given = ownOf(item, key);
+    const value = given === undefined ? (byDefault ?? unset ?? undefined) : given;
     // An item that lacks this key is distinct from one that has it.
-    if (value !== undefined && value !== null) found.push([key, value]);
+    if (value !== undefined) found.push([key, value]);
   }
   if (found.length === 0) {
     const names = keys.map((key) => JSON.stringify(key)).join(' ');

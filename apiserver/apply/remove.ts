@@ -6,7 +6,7 @@ import type { PathElement } from './path-element.ts';
 
 /**
  * Returns a copy of the object without the fields of a set. Atomic values keep their contents; maps and lists that lose
- * all their contents remain, empty. Source: structured-merge-diff typed/remove.go.
+ * all their contents become null. Source: structured-merge-diff typed/remove.go.
  */
 export const removeFields = (schema: Schema, object: JsonObject, fields: FieldSet): JsonObject =>
   isEmpty(fields) ? object : ((removeFrom(schema, object, fields) ?? {}) as JsonObject);
@@ -19,34 +19,27 @@ function removeFrom(schema: Schema, value: Json, fields: FieldSet): Json {
 
 function fromMap(schema: Schema, object: JsonObject, fields: FieldSet): Json {
   const kept: JsonObject = {};
-  let hadMatches = false;
   for (const [name, value] of Object.entries(object) as [string, Json][]) {
     const element = elementOfField(schema, name);
     if (hasMember(fields, element)) continue;
     const inner = below(fields, element);
-    hadMatches ||= !isEmpty(inner);
     const of = fieldSchema(schema, name) ?? {};
-    setOwn(kept, name, isEmpty(inner) ? value : emptied(value, removeFrom(of, value, inner)));
+    setOwn(kept, name, isEmpty(inner) ? value : removeFrom(of, value, inner));
   }
-  return hadMatches || !isBare(kept) ? kept : null;
+  return isBare(kept) ? null : kept;
 }
 
 function fromList(schema: Schema, list: readonly Json[], fields: FieldSet): Json {
   const keys = listKeys(schema) ?? [];
   const kept: Json[] = [];
-  let hadMatches = false;
   for (const item of list) {
     const element = itemElement(schema, keys, item);
     if (hasMember(fields, element)) continue;
     const inner = below(fields, element);
-    hadMatches ||= !isEmpty(inner);
-    kept.push(isEmpty(inner) ? item : emptied(item, removeFrom(itemSchema(schema), item, inner)));
+    kept.push(isEmpty(inner) ? item : removeFrom(itemSchema(schema), item, inner));
   }
-  return hadMatches || kept.length > 0 ? kept : null;
+  return kept.length > 0 ? kept : null;
 }
-
-const emptied = (before: Json, after: Json): Json =>
-  after !== null ? after : isObject(before) ? {} : isArray(before) ? [] : null;
 
 /**
  * Adds every struct field that has members of the set below it, because removing a struct's fields removes the struct.

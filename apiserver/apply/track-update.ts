@@ -8,7 +8,6 @@ import {
   isSameManager,
   type Manager,
   type ManagerId,
-  managerKey,
   sentManagers,
   storedManagers,
   withFields,
@@ -81,16 +80,12 @@ function managersBefore(kind: ManagedKind, live: KubeObject | undefined, next: K
   const sent = next.metadata?.managedFields;
   const known = live?.metadata?.managedFields;
   if (kind.subresource !== '' || sent === undefined) return before;
-  // Most clients send back the entries that they read. Duplicate entries of one manager, which a Scale can leave, are
-  // then merged.
-  if (known !== undefined && areDistinct(before) && sameJson(sent, known)) return before;
+  // Most clients send back the entries that they read.
+  if (known !== undefined && sameJson(sent, known)) return before;
   if (isReset(sent)) return [];
   const managers = sentManagers(next);
   return managers === undefined || managers.length === 0 ? before : managers;
 }
-
-const areDistinct = (managers: readonly Manager[]): boolean =>
-  managers.length < 2 || new Set(managers.map(managerKey)).size === managers.length;
 
 /** Reports whether the value is `managedFields: [{}]`, which clears all managers. */
 const isReset = (sent: Json): boolean =>

@@ -43,11 +43,15 @@ export function managedKind(
       return object;
     },
     inVersion: (object, wanted) => {
-      const other = wanted === apiVersion ? { schema } : versions(definition, wanted);
-      if (other === undefined || object.apiVersion === wanted) return other && { object, schema: other.schema };
+      // The managers in a CRD's version stay while the CRD has it, even if it is not served.
+      const other =
+        wanted === apiVersion
+          ? schema
+          : (versions(definition, wanted)?.schema ?? (builtIn ? undefined : definition.versionSchemas?.get(wanted)));
+      if (other === undefined || object.apiVersion === wanted) return other && { object, schema: other };
       // The object's apiVersion identifies its version.
       const from = versions(definition, object.apiVersion ?? '') ?? definition;
-      return { object: toVersion(from, copyJson(object), wanted), schema: other.schema };
+      return { object: toVersion(from, copyJson(object), wanted), schema: other };
     },
   };
 }

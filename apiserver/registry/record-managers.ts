@@ -84,7 +84,7 @@ function* record(
     yield* trackUpdate(kind, old, next, writer);
   } catch (error) {
     if (!(error instanceof ItemError)) throw error;
-    // An object with indistinguishable list items has no managers. Validation decides whether it is stored.
-    setManagers(next, []);
+    // A write with indistinguishable list items changes no managers. Validation decides whether it is stored.
+    setManagers(next, old === undefined ? [] : storedManagers(old));
   }
 }

@@ -193,3 +193,22 @@ function bare(value: unknown): unknown {
     entries.filter(([, inner]) => typeof inner !== 'object' || (inner !== null && Object.keys(inner).length > 0)),
   );
 }
+
+it('an apply leaves the duplicates that it does not name in their places', () => {
+  const parts = [{ name: 'a', image: '1' }, { name: 'b' }, { name: 'a', image: '2' }];
+  const applier = { manager: 'a', time: '2026-01-01T00:00:00Z', force: false };
+  const patch = { ...kind.empty(), parts: [{ name: 'b' }] };
+  assert.deepEqual(finish(applyPatch(kind, { ...kind.empty(), parts }, patch, applier))['parts'], parts);
+});
+
+it('of two entries of one manager, the last counts', () => {
+  const entry = { manager: 'a', operation: 'Update', apiVersion: 'test.io/v1' };
+  const managedFields = [
+    { ...entry, fieldsV1: { 'f:size': {} } },
+    { ...entry, time: '2026-01-01T00:00:00Z', fieldsV1: { 'f:tags': {} } },
+  ];
+  assert.deepEqual(
+    storedManagers({ metadata: { managedFields } }).map(({ fields }) => fields),
+    [{ 'f:tags': {} }],
+  );
+});

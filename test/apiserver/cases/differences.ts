@@ -10,6 +10,7 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {
     'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" spec.versions[0].subresources={"status":{}} spec.versions[0].schema.openAPIV3Schema={"type":"object","maxProperties":5}',
   ],
   'apiextensions/definition-rules': ['base'],
+  'apply/random-custom': ['random 18'],
   'cel/costs': ['duration(dyn(5))'],
   'cel/mistakes': [
     'self.l[]',

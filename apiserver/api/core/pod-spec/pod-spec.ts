@@ -94,6 +94,7 @@ const evictionResponder = shape(
     name: text(1, 'Name of the responder, with a domain prefix.', { required: true }),
     priority: int32(2, 'Responders with a higher priority act first.', { required: true, optional: true }),
   },
+  { mapType: 'atomic' },
 );
 
 export const podSpec = shape(
