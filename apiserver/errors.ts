@@ -152,6 +152,8 @@ export type FieldErrorType =
   | 'FieldValueDuplicate'
   | 'FieldValueForbidden'
   | 'FieldValueTooLong'
+  | 'FieldValueTooShort'
+  | 'FieldValueTooFew'
   | 'FieldValueTooMany'
   | 'FieldValueTypeInvalid'
   | 'FieldValueNotFound'
@@ -239,10 +241,25 @@ export const fieldDuplicate = (field: string, value: unknown): FieldError =>
 export const fieldNotFound = (field: string, value: unknown, detail = ''): FieldError =>
   fieldError('FieldValueNotFound', field, `Not found: ${quote(value)}${detail === '' ? '' : `: ${detail}`}`);
 export const fieldTooLong = (field: string, maxBytes: number): FieldError =>
-  fieldError('FieldValueTooLong', field, `Too long: may not be more than ${counted(maxBytes, 'byte')}`);
+  fieldError(
+    'FieldValueTooLong',
+    field,
+    `Too long: ${maxBytes < 0 ? 'value is too long' : `may not be more than ${counted(maxBytes, 'byte')}`}`,
+  );
 
 export const fieldTooMany = (field: string, found: number, most: number): FieldError =>
-  fieldError('FieldValueTooMany', field, `Too many: ${found}: must have at most ${counted(most, 'item')}`);
+  fieldError(
+    'FieldValueTooMany',
+    field,
+    `Too many: ${found}: ${most < 0 ? 'has too many items' : `must have at most ${counted(most, 'item')}`}`,
+  );
+
+export const fieldTooShort = (field: string, least: number): FieldError =>
+  fieldError('FieldValueTooShort', field, `Too short: must be at least ${counted(least, 'character')}`);
+
+export const fieldTooFew = (field: string, found: number, least: number): FieldError =>
+  fieldError('FieldValueTooFew', field, `Too few: ${found}: must have at least ${counted(least, 'item')}`);
+
 export const fieldTypeInvalid = (field: string, value: unknown, detail: string): FieldError =>
   fieldError('FieldValueTypeInvalid', field, `Invalid value: ${quote(value)}: ${detail}`);
 

@@ -2,7 +2,7 @@ import { isAbsolute } from 'node:path';
 import { goDurationMs } from '../../base/go-duration.ts';
 import { ExpressionError } from '../cel/errors.ts';
 import { compileExpression } from '../cel/program.ts';
-import { typeText } from '../cel/types.ts';
+import { resultText } from '../cel/types.ts';
 import {
   type FieldError,
   fieldDuplicate,
@@ -108,7 +108,7 @@ function conditionErrors(
     try {
       const { type } = compileExpression(expression, ABOUT_REVIEW);
       if (type.kind === 'bool') return [];
-      return [fieldInvalid(field, expression, `must evaluate to bool but got ${typeText(type)}`)];
+      return [fieldInvalid(field, expression, `must evaluate to bool but got ${resultText(type)}`)];
     } catch (error) {
       if (!(error instanceof ExpressionError)) throw error;
       return [fieldInvalid(field, expression, error.explanation)];

@@ -1,7 +1,7 @@
-import type { Overload } from './functions.ts';
+import { MAX_RANGE } from './library/lists.ts';
 import { Format } from './library/named-formats.ts';
-import { Network } from './library/networks.ts';
-import { Data, isDictionary, List, lengthOf, Optional, type Value } from './values.ts';
+import { Address, Network } from './library/networks.ts';
+import { Data, isDictionary, List, lengthOf, type Value } from './values.ts';
 
 /** The costs of calls at run time. Source: cel-go interpreter/runtimecost.go, apiserver pkg/cel/library/cost.go. */
 
@@ -18,8 +18,8 @@ function sizeOf(value: Value | undefined): number {
   if (typeof value === 'string') return lengthOf(value);
   if (value instanceof Uint8Array) return value.length;
   if (value instanceof List || value instanceof Data) return value.size;
-  if (value instanceof Network) return value.address.bytes.length;
-  if (value instanceof Optional) return value.value === undefined ? 1 : sizeOf(value.value);
+  if (value instanceof Network) return Math.ceil(value.prefix / 8);
+  if (value instanceof Address) return value.bytes.length;
   return value !== undefined && value !== null && isDictionary(value) ? value.size : 1;
 }
 
@@ -35,6 +35,7 @@ const read = (value: Value | undefined, times = 1): number => Math.ceil(sizeOf(v
 const search = (text: Value | undefined, patternSize: number): number =>
   Math.ceil((1 + sizeOf(text)) * CHARACTER) * Math.ceil(patternSize * PATTERN);
 
+const shorter = (a: Value | undefined, b: Value | undefined): number => Math.min(read(a), read(b));
 const isText = (value: Value | undefined): boolean => typeof value === 'string' || value instanceof Uint8Array;
 const makesList = (size: number): number => Math.floor(size) + LIST + 1;
 
@@ -46,7 +47,7 @@ export function selfComparison(list: List): number {
 
 const whole = (value: Value | undefined): number => (typeof value === 'bigint' ? Math.max(0, Number(value)) : 0);
 
-type Cost = (args: readonly Value[], form: Overload, result: Value) => number;
+type Cost = (args: readonly Value[], result: Value) => number;
 const byNames = (names: string, cost: Cost): readonly (readonly [string, Cost])[] =>
   names.split(' ').map((name) => [name, cost] as const);
 
@@ -65,23 +66,21 @@ const contains =
   };
 
 const COSTS: ReadonlyMap<string, Cost> = new Map([
-  ...byNames('isSorted sum max min indexOf lastIndexOf', ([list]) => traversal(list ?? null)),
+  ...byNames('isSorted sum max min indexOf lastIndexOf includes', ([list]) => traversal(list ?? null)),
   ...byNames(
-    'url lowerAscii upperAscii substring trim jsonpatch.escapeKey cidr isIP isCIDR quantity isQuantity semver isSemver startsWith endsWith strings.quote format',
+    'url lowerAscii upperAscii substring trim jsonpatch.escapeKey cidr isIP isCIDR quantity isQuantity semver isSemver strings.quote format',
     ([text]) => read(text),
   ),
   ...byNames('ip', ([value]) => (typeof value === 'string' ? read(value) : 1)),
   ...byNames('replace split ip.isCanonical', ([text]) => read(text, 2)),
-  ...byNames('join', (_args, _form, result) => read(result, 2)),
-  ...byNames('find findAll', ([text, pattern]) => search(text, sizeOf(pattern))),
-  // Only the form that is called on a string has a cost of its own.
-  ...byNames('matches', ([text, pattern], { member }) => (member ? search(text, sizeOf(pattern)) : 1)),
+  ...byNames('join', (_args, result) => read(result, 2)),
+  ...byNames('matches find findAll', ([text, pattern]) => search(text, sizeOf(pattern))),
+  ...byNames('startsWith endsWith', ([, part]) => read(part)),
   ...byNames('contains', ([text, part]) => read(text) * read(part)),
   ...byNames('@in', ([, list]) => (list instanceof List ? sizeOf(list) : 1)),
-  ...byNames('_==_ _!=_', ([a, b]) =>
-    typeof a === 'object' && a !== null && 'typeName' in a ? 1 : Math.ceil(Math.min(sizeOf(a), sizeOf(b)) * CHARACTER),
-  ),
-  ...byNames('_<_ _<=_ _>_ _>=_', ([a, b]) => (isText(a) ? Math.ceil(Math.min(sizeOf(a), sizeOf(b)) * CHARACTER) : 1)),
+  ...byNames('_==_', ([a, b]) => (typeof a === 'object' && a !== null && 'typeName' in a ? 1 : shorter(a, b))),
+  ...byNames('_!=_', ([a, b]) => shorter(a, b)),
+  ...byNames('_<_ _<=_ _>_ _>=_', ([a, b]) => (isText(a) ? shorter(a, b) : 1)),
   ...byNames('_+_', ([a, b]) => (isText(a) ? Math.ceil((sizeOf(a) + sizeOf(b)) * CHARACTER) : 1)),
   ...byNames('string', ([value]) => (value instanceof Uint8Array ? read(value) : 1)),
   ...byNames('bytes', ([value]) => (typeof value === 'string' ? read(value) : 1)),
@@ -90,8 +89,10 @@ const COSTS: ReadonlyMap<string, Cost> = new Map([
   ...byNames('containsCIDR', contains(2, 1)),
   ...byNames('sets.contains sets.intersects', compares(1)),
   ...byNames('sets.equivalent', compares(2)),
-  ...byNames('lists.range', ([size]) => makesList(whole(size))),
-  ...byNames('slice reverse', (_args, _form, result) => makesList(sizeOf(result))),
+  ...byNames('lists.range', ([size]) =>
+    makesList(typeof size === 'bigint' && size >= 0n && size <= MAX_RANGE ? Number(size) : 0),
+  ),
+  ...byNames('slice reverse', (_args, result) => makesList(result instanceof List ? result.size : 0)),
   ...byNames('flatten', ([list, depth]) => makesList(sizeOf(list) * (depth === undefined ? 1 : whole(depth)))),
   ...byNames('distinct sort', ([list]) => (list instanceof List ? selfComparison(list) : 1)),
   ...byNames('fieldSelector labelSelector', ([, text]) => {
@@ -102,9 +103,14 @@ const COSTS: ReadonlyMap<string, Cost> = new Map([
 ]);
 
 /** Returns the cost of a call, which is at least 1 for anything but a plain comparison. */
-export function callCost(form: Overload, args: readonly Value[], result: Value): number {
-  return COSTS.get(form.name)?.(args, form, result) ?? 1;
+export function callCost(name: string, args: readonly Value[], result: Value): number {
+  return COSTS.get(name)?.(args, result) ?? 1;
 }
+
+const BY_NAME = new Set('isSorted sum max min indexOf lastIndexOf containsIP containsCIDR check'.split(' '));
+
+/** Reports whether a function has its cost even if the checker cannot tell which overload is called. */
+export const isPricedByName = (name: string): boolean => BY_NAME.has(name);
 
 const FIRST = new Set(
   'matches find findAll contains distinct sort sets.contains sets.equivalent sets.intersects lists.range @in'.split(

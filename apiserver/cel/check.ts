@@ -1,28 +1,26 @@
-import { type Environment, overloadsOf, TYPE_NAMES } from './environment.ts';
+import { type Environment, isOffered, overloadsOf, TYPE_NAMES } from './environment.ts';
 import type { Problem } from './errors.ts';
-import type { Overload } from './functions.ts';
+import { type Overload, readSignature } from './functions.ts';
+import { Inference, moreGeneral, type Signature } from './inference.ts';
+import { COMPARABLE } from './library/lists.ts';
 import { CEL_LIMITS } from './limits.ts';
 import { type CallNode, type CollectionNode, literalProblems, mixedProblems } from './literal-problems.ts';
 import type { Node } from './syntax.ts';
 import { Duration, Timestamp } from './times.ts';
 import { SyntaxProblem } from './tokens.ts';
 import {
-  accepts,
-  type Bindings,
   BOOL,
   BYTES,
   DOUBLE,
   DURATION,
   DYN,
-  FREE,
+  ERROR,
   fieldOf,
   INT,
   listOf,
   mapOf,
   NULL,
   optionalOf,
-  partsOfType,
-  resolved,
   STRING,
   sameType,
   TIMESTAMP,
@@ -48,16 +46,23 @@ export interface Checked {
  * Resolves names and types. Errors: SyntaxProblem beyond a limit. Source: cel-spec, gradual type checking; the messages
  * are cel-go's.
  */
-export function check(root: Node, environment: Environment): Checked {
-  const checker = new Checker(environment);
-  const type = checker.visit(root);
-  const { types, overloads, uses } = checker;
+export function check(root: Node, environment: Environment, strictness: Strictness): Checked {
+  const checker = new Checker(environment, strictness);
+  checker.visit(root);
+  const { types, overloads, uses, inference } = checker;
+  for (const [node, type] of types) types.set(node, inference.resolve(type, DYN));
   const problems =
-    checker.problems.length > 0
+    checker.problems.length > 0 || strictness === 'lenient'
       ? checker.problems
       : [...mixedProblems(checker.collections, types), ...literalProblems(checker.literals, types)];
-  return { type, types, overloads, uses, problems: [...problems].sort((a, b) => a.at - b.at) };
+  return { type: types.get(root) ?? DYN, types, overloads, uses, problems: [...problems].sort((a, b) => a.at - b.at) };
 }
+
+/**
+ * A `new` expression may only call the functions of the served release, and a `stored` one may call all. A `lenient`
+ * check also infers no type from later uses and checks no literals, so it passes what earlier releases have stored.
+ */
+export type Strictness = 'new' | 'stored' | 'lenient';
 
 /** Returns the dotted name (`a.b.c`) of a chain of fields, or undefined for a very long one and any other node. */
 export function qualifiedName(node: Node | undefined): string | undefined {
@@ -78,31 +83,39 @@ class Checker {
   readonly literals: CallNode[] = [];
   /** List and map literals, except for arguments of `format`, which may mix types. */
   readonly collections: CollectionNode[] = [];
+  readonly inference = new Inference();
   readonly #environment: Environment;
+  readonly #strictness: Strictness;
   readonly #locals: (readonly [name: string, type: Type])[] = [];
 
   #mixed = 0;
   #depth = 0;
 
-  constructor(environment: Environment) {
+  constructor(environment: Environment, strictness: Strictness) {
     this.#environment = environment;
+    this.#strictness = strictness;
   }
 
   visit(node: Node): Type {
     if (this.#depth >= CEL_LIMITS.treeDepth)
       throw new SyntaxProblem(node.at, `expression recursion limit exceeded: ${CEL_LIMITS.depth}`);
     this.#depth++;
-    const type = this.#typeOf(node);
+    const found = this.#typeOf(node);
     this.#depth--;
-    if (partsOfType(type) > CEL_LIMITS.typeParts)
-      throw new SyntaxProblem(node.at, `type size limit exceeded: ${CEL_LIMITS.typeParts}`, true);
+    this.inference.at = node.at;
+    const type = this.inference.resolve(found, this.#strictness === 'lenient' ? DYN : undefined);
     this.types.set(node, type);
     return type;
   }
 
   #wrong(at: number, message: string): Type {
     this.problems.push({ at, message });
-    return DYN;
+    return ERROR;
+  }
+
+  #undeclared(at: number, name: string): Type {
+    const container = this.#environment.serves?.({ since: '1.38' }) ? '' : " (in container '')";
+    return this.#wrong(at, `undeclared reference to '${name}'${container}`);
   }
 
   #typeOf(node: Node): Type {
@@ -110,14 +123,14 @@ class Checker {
       case 'literal':
         return literalType(node.value);
       case 'name':
-        return this.#variable(node.name) ?? this.#wrong(node.at, undeclared(node.name));
+        return this.#variable(node.name) ?? this.#undeclared(node.at, node.name);
       case 'select':
         return this.#select(node);
       case 'call':
         return this.#call(node);
       case 'and':
       case 'or':
-        return this.#logic(node);
+        return node.parts.map((part) => this.#condition(part)).includes(ERROR) ? ERROR : BOOL;
       case 'list':
         if (this.#mixed === 0) this.collections.push(node);
         return listOf(this.#together(node.items.map((item, i) => [item, node.optional.has(i)] as const)));
@@ -165,171 +178,196 @@ class Checker {
   }
 
   #field(type: Type, { field, at }: Node & { kind: 'select' }): Type {
-    if (type.kind === 'dyn' || type.kind === 'param') return DYN;
+    if (this.#isDynamic(type)) return DYN;
     if (type.kind === 'map') return type.value ?? DYN;
-    if (type.kind !== 'object') return this.#wrong(at, `type '${typeText(type)}' does not support field selection`);
+    if (type.kind === 'opaque' && type.name?.startsWith('kubernetes.'))
+      return this.#wrong(at, `unexpected failed resolution of '${type.name}'`);
+    if (type.kind !== 'object') this.#wrong(at, `type '${typeText(type)}' does not support field selection`);
     if (type.fields === undefined) return DYN;
     return fieldOf(type, field)?.type ?? this.#wrong(at, `undefined field '${field}'`);
   }
 
-  #logic(node: Node & { kind: 'and' | 'or' }): Type {
-    for (const part of node.parts) {
-      const type = this.visit(part);
-      if (!isBool(type)) this.#wrong(part.at, `expected type 'bool' but found '${typeText(type)}'`);
-    }
-    return BOOL;
+  /** A type variable becomes dynamic where a field is read or a loop ranges over it. */
+  #isDynamic(type: Type): boolean {
+    return type.kind === 'dyn' || (type.kind === 'param' && this.inference.unify(DYN, type));
   }
 
-  #call(node: Node & { kind: 'call' }): Type {
-    if (node.name === '_?_:_') return this.#conditional(node);
+  #condition(node: Node): Type {
+    const type = this.visit(node);
+    if (this.inference.unify(type, BOOL)) return BOOL;
+    return this.#wrong(node.at, `expected type 'bool' but found '${typeText(type)}'`);
+  }
+
+  #call(node: CallNode): Type {
     const scope = qualifiedName(node.target);
-    const isSpace = scope !== undefined && !this.#isVariable(scope.split('.')[0] ?? '');
     // Patch path functions are available only where patches can be created.
-    const isKnown = scope !== 'jsonpatch' || this.#environment.objects !== undefined;
-    const fullName = `${scope}.${node.name}`;
-    const full = isSpace && isKnown ? overloadsOf(fullName) : undefined;
-    const member = full === undefined && node.target !== undefined;
-    const forms = (full ?? overloadsOf(node.name) ?? []).filter((form) => form.member === member);
+    const isKnown = scope !== undefined && (scope !== 'jsonpatch' || this.#environment.objects !== undefined);
+    const isQualified = isKnown && this.#declared(`${scope}.${node.name}`).length > 0;
+    const name = isQualified ? `${scope}.${node.name}` : node.name;
+    const member = !isQualified && node.target !== undefined;
     const operands = member && node.target !== undefined ? [node.target, ...node.args] : node.args;
     // The arguments of `format` may have many types.
-    if (node.name === 'format') this.#mixed++;
+    if (name === 'format') this.#mixed++;
     const types = operands.map((operand) => this.visit(operand));
-    if (node.name === 'format') this.#mixed--;
-    if (forms.length === 0) {
-      const isElsewhere = overloadsOf(node.name) !== undefined;
-      return this.#wrong(node.at, isElsewhere ? unmatched(node.name, types, member) : undeclared(node.name));
-    }
-    const found = forms.flatMap((form) => {
-      const bindings: Bindings = new Map();
-      const fits =
-        form.params.length === types.length &&
-        form.params.every((param, i) => accepts(param, types[i] ?? DYN, bindings));
-      return fits ? [{ form, result: resolved(form.result, bindings) }] : [];
-    });
-    const [first] = found;
-    if (first === undefined)
-      return this.#wrong(node.at, unmatched(full === undefined ? node.name : fullName, types, member));
-    this.overloads.set(
-      node,
-      found.map(({ form }) => form),
-    );
+    if (name === 'format') this.#mixed--;
+    if (name === '_?_:_') return this.#resolve(CONDITIONAL, types, node).type;
+    const declared = this.#declared(name);
+    if (declared.length === 0) return this.#undeclared(node.at, name);
+    const forms = declared.filter((form) => form.member === member);
+    const { type, fitting } = this.#resolve({ name, member, forms }, types, node);
+    this.overloads.set(node, fitting);
     if (operands.some(({ kind }) => kind === 'literal')) this.literals.push(node);
-    // In cel-go one of the overloads of `[?]` for a value of unknown type has a result that is not optional.
-    if (node.name === '_[?_]' && types[0]?.kind === 'dyn') return DYN;
-    return found.every(({ result }) => sameType(result, first.result)) ? first.result : DYN;
+    return type;
   }
 
-  #conditional(node: Node & { kind: 'call' }): Type {
-    const [condition = DYN, yes = DYN, no = DYN] = node.args.map((arg) => this.visit(arg));
-    const bindings: Bindings = new Map();
-    const same =
-      accepts({ kind: 'param', name: 'A' }, yes, bindings) && accepts({ kind: 'param', name: 'A' }, no, bindings);
-    if (!isBool(condition) || !same) return this.#wrong(node.at, unmatched('_?_:_', [condition, yes, no], false));
-    return bindings.get('A') ?? DYN;
+  #declared(name: string): readonly Overload[] {
+    const { serves } = this.#environment;
+    const isHidden = this.#strictness === 'new' && serves !== undefined && !isOffered(name, serves);
+    return isHidden ? [] : (overloadsOf(name) ?? []);
+  }
+
+  /** Returns the overloads that fit the arguments, and their result type, which is dynamic if they disagree. */
+  #resolve<Form extends Signature>(
+    { name, member, forms }: Callee<Form>,
+    args: readonly Type[],
+    { at }: Node,
+  ): { readonly type: Type; readonly fitting: readonly Form[] } {
+    const fitting: Form[] = [];
+    let type: Type | undefined;
+    for (const form of forms) {
+      const result = this.inference.call(form, args);
+      if (result === undefined) continue;
+      fitting.push(form);
+      type = type === undefined || sameType(type, result) ? result : DYN;
+    }
+    if (type !== undefined) return { type, fitting };
+    const shown = args.map((arg) => this.inference.resolve(arg, DYN));
+    return { type: this.#wrong(at, unmatched(name, shown, member)), fitting };
   }
 
   /** Returns the type that all elements of a literal have, or any type. */
   #together(items: readonly (readonly [item: Node, optional: boolean])[]): Type {
     let common: Type | undefined;
     for (const [item, optional] of items) {
-      const found = this.visit(item);
-      if (optional && !isOptional(found))
-        this.#wrong(item.at, `expected type '${typeText(optionalOf(found))}' but found '${typeText(found)}'`);
-      const type = optional ? (found.element ?? DYN) : found;
-      common = common === undefined ? type : joined(common, type);
+      const type = this.#element(item, { optional });
+      if (common === undefined) common = type;
+      else common = this.inference.unify(common, type) ? moreGeneral(common, type) : DYN;
     }
-    return common ?? FREE;
+    return common ?? this.inference.variable();
+  }
+
+  /** Returns the type that an element adds to a literal. One that is marked with `?` adds its value. */
+  #element(node: Node, { optional }: { readonly optional: boolean }): Type {
+    const type = this.visit(node);
+    if (!optional || (type.kind === 'dyn' && type !== ERROR)) return type;
+    if (type.kind === 'optional') return type.element ?? DYN;
+    this.#wrong(node.at, `expected type '${typeText(optionalOf(type))}' but found '${typeText(type)}'`);
+    return type;
   }
 
   #object(node: Node & { kind: 'object' }): Type {
     const type = this.#environment.objects?.(node.type);
-    const found = node.fields.map(({ value }) => this.visit(value));
-    if (type === undefined) return this.#wrong(node.at, undeclared(node.type));
-    for (const [i, { name, at }] of node.fields.entries()) {
-      if (type.fields === undefined) continue;
-      const field = fieldOf(type, name);
-      const value = found[i] ?? DYN;
-      if (field === undefined) this.#wrong(at, `undefined field '${name}'`);
-      else if (!accepts(field.type, value, new Map())) {
-        const [wanted, given] = [typeText(field.type), typeText(value)];
-        this.#wrong(at, `expected type of field '${name}' is '${wanted}' but provided type is '${given}'`);
-      }
+    if (type === undefined) return this.#undeclared(node.at, node.type);
+    for (const { name, at, value, optional } of node.fields) {
+      const found = this.#element(value, { optional });
+      const wanted = type.fields === undefined ? DYN : fieldOf(type, name)?.type;
+      if (wanted === undefined) this.#wrong(at, `undefined field '${name}'`);
+      else if (!this.inference.unify(wanted, found))
+        this.#wrong(
+          at,
+          `expected type of field '${name}' is '${typeText(wanted)}' but provided type is '${typeText(found)}'`,
+        );
     }
     return type;
   }
 
-  #fold(node: Node & { kind: 'fold' }): Type {
+  #fold(node: FoldNode): Type {
+    if (node.macro === 'sortBy' && this.#declared('sort').length === 0) return this.#undeclared(node.at, node.macro);
     const range = this.visit(node.range);
-    const [first, second] = this.#rangeTypes(range, node);
+    const [key, value] = this.#rangeTypes(range, node);
     const [name = '', other] = node.names;
-    this.#locals.push([name, other === undefined ? (range.kind === 'map' ? first : second) : first]);
-    if (other !== undefined) this.#locals.push([other, second]);
-    const filter = node.filter === undefined ? BOOL : this.visit(node.filter);
-    const result = node.result === undefined ? DYN : this.visit(node.result);
+    const first = other === undefined && range.kind !== 'map' ? value : key;
+    this.#locals.push([name, first]);
+    if (other !== undefined) this.#locals.push([other, value]);
+    const type = this.#loop(node, range, first);
     this.#locals.length -= node.names.length;
-    if (!isBool(filter))
-      this.#notBool(node, filter, result.kind === 'dyn' && node.result === undefined ? second : result);
-    switch (node.macro) {
+    return type;
+  }
+
+  /** Checks the calls that cel-go expands a macro to. `first` is the type of the first variable. */
+  #loop(node: FoldNode, range: Type, first: Type): Type {
+    const { macro, filter } = node;
+    const call = (callee: Callee, ...args: readonly Type[]): Type => this.#resolve(callee, args, node).type;
+    const filtered = (collected: Type): Type => {
+      if (filter !== undefined) call(CONDITIONAL, this.visit(filter), collected, collected);
+      return collected;
+    };
+    const result = node.result === undefined ? first : this.visit(node.result);
+    switch (macro) {
       case 'all':
       case 'exists':
+        if (filter !== undefined) this.#condition(filter);
+        return BOOL;
       case 'exists_one':
+        filtered(INT);
         return BOOL;
       case 'filter':
-        return listOf(range.kind === 'map' ? first : second);
       case 'map':
       case 'transformList':
-        return listOf(result);
+        return filtered(listOf(result));
       case 'transformMap':
-        return mapOf(first, result);
-      case 'transformMapEntry':
-        return result;
+        return filtered(mapOf(first, result));
+      case 'transformMapEntry': {
+        const collected = mapOf(this.inference.variable(), this.inference.variable());
+        call(MAP_INSERT, collected, result);
+        return filtered(collected);
+      }
       case 'optMap':
         return optionalOf(result);
       case 'optFlatMap':
-        return isOptional(result)
-          ? result
-          : this.#wrong(node.at, unmatched('_?_:_', [BOOL, result, optionalOf(DYN)], false));
+        return call(CONDITIONAL, BOOL, result, optionalOf(this.inference.variable()));
+      case 'bind':
+        return result;
       case 'sortBy':
-        return range;
+        return call(SORT_BY, range, listOf(result));
     }
-  }
-
-  /** Filters become conditions of a `?:` whose branches are the values that the macro collects. */
-  #notBool({ macro, filter, at }: Node & { kind: 'fold' }, found: Type, item: Type): void {
-    if (macro === 'all' || macro === 'exists') {
-      this.#wrong(filter?.at ?? at, `expected type 'bool' but found '${typeText(found)}'`);
-      return;
-    }
-    const kept = macro === 'exists_one' ? INT : macro.startsWith('transformMap') ? DYN : listOf(item);
-    this.#wrong(at, unmatched('_?_:_', [found, kept, kept], false));
   }
 
   /** Returns the key and value types of a map, or the index and item types of a list. */
-  #rangeTypes(range: Type, { macro, range: { at } }: Node & { kind: 'fold' }): readonly [Type, Type] {
-    if (macro === 'optMap' || macro === 'optFlatMap') {
-      const element = range.kind === 'optional' ? (range.element ?? DYN) : DYN;
-      if (range.kind !== 'optional' && range.kind !== 'dyn') this.#wrong(at, unmatched('hasValue', [range], true));
-      return [element, element];
+  #rangeTypes(range: Type, node: FoldNode): readonly [Type, Type] {
+    if (node.macro === 'bind') return [range, range];
+    if (node.macro === 'optMap' || node.macro === 'optFlatMap') {
+      const call = (name: string) => this.#resolve({ name, member: true, forms: this.#declared(name) }, [range], node);
+      call('hasValue');
+      const { type } = call('value');
+      return [type, type];
     }
     if (range.kind === 'list') return [INT, range.element ?? DYN];
     if (range.kind === 'map') return [range.key ?? DYN, range.value ?? DYN];
-    if (range.kind !== 'dyn') {
-      const why = 'cannot be range of a comprehension (must be list, map, or dynamic)';
-      this.#wrong(at, `expression of type '${typeText(range)}' ${why}`);
-    }
-    return [DYN, DYN];
+    if (this.#isDynamic(range)) return [DYN, DYN];
+    const why = 'cannot be range of a comprehension (must be list, map, or dynamic)';
+    this.#wrong(node.range.at, `expression of type '${typeText(range)}' ${why}`);
+    return [ERROR, ERROR];
   }
 }
 
-function joined(a: Type, b: Type): Type {
-  if (a === FREE || b === FREE) return a === FREE ? b : a;
-  if (a.kind === 'dyn' || b.kind === 'dyn') return DYN;
-  return accepts(a, b, new Map()) ? a : accepts(b, a, new Map()) ? b : DYN;
+type FoldNode = Node & { readonly kind: 'fold' };
+
+interface Callee<Form extends Signature = Signature> {
+  readonly name: string;
+  readonly member: boolean;
+  readonly forms: readonly Form[];
 }
 
-const isOptional = ({ kind }: Type): boolean => kind === 'optional' || kind === 'dyn';
-const isBool = ({ kind }: Type): boolean => kind === 'bool' || kind === 'dyn';
-const undeclared = (name: string): string => `undeclared reference to '${name}' (in container '')`;
+/** Declares a function that the evaluator implements itself. */
+const builtIn = (...forms: readonly string[]): Callee => ({
+  ...readSignature(forms[0] ?? ''),
+  forms: forms.map(readSignature),
+});
+
+const CONDITIONAL = builtIn('_?_:_(bool, A, A): A');
+const MAP_INSERT = builtIn('cel.@mapInsert(map<K, V>, map<K, V>): map<K, V>');
+const SORT_BY = builtIn(...COMPARABLE.map((key) => `list<A>->@sortByAssociatedKeys(list<${key}>): list<A>`));
 
 function unmatched(name: string, types: readonly Type[], member: boolean): string {
   const [target, ...args] = types.map(typeText);

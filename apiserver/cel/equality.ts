@@ -1,8 +1,14 @@
+import { ownOf } from '../scheme/json.ts';
+import { countWork } from '../scheme/work.ts';
+import { escapedName } from './schema-types.ts';
 import { Duration, Timestamp } from './times.ts';
+import { DYN } from './types.ts';
 import {
   Data,
   type Dictionary,
   isDictionary,
+  isKey,
+  keyId,
   List,
   type Opaque,
   Optional,
@@ -10,6 +16,7 @@ import {
   typeNameOf,
   Uint,
   type Value,
+  valueFrom,
 } from './values.ts';
 
 /**
@@ -30,6 +37,7 @@ export function equal(a: Value, b: Value): boolean {
     return a.value === undefined || b.value === undefined ? a.value === b.value : equal(a.value, b.value);
   }
   if (a instanceof List) return b instanceof List && equalLists(a, b);
+  if (a instanceof Data && b instanceof Data && a.type.fields !== undefined) return equalObjects(a, b);
   if (isDictionary(a)) return isDictionary(b) && equalMaps(a, b);
   if (b instanceof List || isDictionary(b) || typeNameOf(a) !== typeNameOf(b)) return false;
   return (a as Opaque).equals(b as Opaque);
@@ -38,7 +46,7 @@ export function equal(a: Value, b: Value): boolean {
 function equalLists(a: List, b: List): boolean {
   if (a.size !== b.size) return false;
   const { type } = a;
-  if (type === undefined) return a.values().every((item, i) => equal(item, b.at(i)));
+  if (type?.listType === undefined) return a.values().every((item, i) => equal(item, b.at(i)));
   const others = b.values();
   if (type.listType === 'map') {
     const byKey = new Map(others.map((item) => [keyOf(item, type.mapKeys), item]));
@@ -47,12 +55,34 @@ function equalLists(a: List, b: List): boolean {
       return other !== undefined && equal(item, other);
     });
   }
-  return a.values().every((item) => others.some((other) => equal(item, other)));
+  return hasAll(a.values(), others) && hasAll(others, a.values());
+}
+
+function hasAll(items: readonly Value[], wanted: readonly Value[]): boolean {
+  const keys = new Set(items.filter(isKey).map(keyId));
+  return wanted.every((one) => {
+    if (isKey(one)) return keys.has(keyId(one));
+    countWork(items.length);
+    return items.some((item) => equal(item, one));
+  });
 }
 
 /** Returns the key that identifies an item in a list of type `map`. */
 export const keyOf = (item: Value, keys: readonly string[] = []): string =>
   item instanceof Data ? JSON.stringify(keys.map((key) => String(item.json[key]))) : '';
+
+/** Fields that expressions cannot read are compared too, so `self == oldSelf` also protects preserved unknown fields. */
+function equalObjects(a: Data, b: Data): boolean {
+  if (a.size !== b.size) return false;
+  countWork(2 * a.size);
+  return Object.entries(a.json).every(([name, one]) => {
+    if (one === undefined) return true;
+    const other = ownOf(b.json, name);
+    const field = a.type.fields?.get(escapedName(name) ?? '');
+    if (field !== undefined && (one === null || other === null)) return one === (other ?? null);
+    return other !== undefined && equal(valueFrom(one, field?.type ?? DYN), valueFrom(other, field?.type ?? DYN));
+  });
+}
 
 const equalMaps = (a: Dictionary, b: Dictionary): boolean =>
   a.size === b.size &&

@@ -1,7 +1,7 @@
 import { AUTHORIZATION_CHECK, CHARACTER, LIST, OBJECT, PATTERN } from './call-cost.ts';
 import { add, fixed, MOST, type Range, scaled, times } from './cost-range.ts';
 import type { Overload } from './functions.ts';
-import { DYN, type Type } from './types.ts';
+import type { Type } from './types.ts';
 import type { Value } from './values.ts';
 
 /** The static information about an argument. */
@@ -19,6 +19,8 @@ export interface Given {
   /** The receiver, for member functions. */
   readonly target: Argument | undefined;
   readonly args: readonly Argument[];
+  /** See `CostModel`. */
+  readonly isLegacy: boolean;
 }
 
 export interface CallEstimate {
@@ -50,10 +52,10 @@ const reads: Estimate = ({ target, args }) => {
 /** Reads the first argument of a global function. */
 const parses: Estimate = ({ args: [first] }) => first && { cost: text(first.size) };
 
-const traverses: Estimate = ({ target }, params) => {
+const traverses: Estimate = ({ target }) => {
   if (target === undefined) return undefined;
-  if (kindOf(params) !== 'list') return { cost: text(target.size) };
-  const element = target.type.element ?? DYN;
+  const element = target.type.element ?? target.type.key;
+  if (element === undefined) return { cost: text(target.size) };
   return { cost: times(target.size, isText(element.kind) ? add(fixed(1), text(target.itemSize)) : fixed(1)) };
 };
 
@@ -99,7 +101,7 @@ const joins: Estimate = ({ target, args: [separator] }) => {
   if (target === undefined) return undefined;
   const { size, itemSize } = target;
   const between = { min: Math.max(size.min - 1, 0), max: Math.max(size.max - 1, 0) };
-  const joined = times(size, itemSize);
+  const joined = target.type.kind === 'list' ? times(size, itemSize) : fixed(0);
   const length = separator === undefined ? joined : add(joined, times(separator.size, between));
   return { cost: text(length), size: length };
 };
@@ -130,6 +132,20 @@ const NAME_PATTERN = 128;
 const selector: Estimate = ({ args: [given] }) =>
   given && { cost: add(fixed(LIST), text(given.size), scaled(scaled(given.size, 0.5), LIST + OBJECT)) };
 
+const partOfUrl =
+  (growth: number): Estimate =>
+  ({ target, isLegacy }) =>
+    isLegacy ? undefined : target && { cost: fixed(1), size: times(target.size, { min: 1, max: growth }) };
+
+const matches: Estimate = ({ target, args, isLegacy }) => {
+  if (isLegacy && target === undefined) return undefined;
+  const [subject, pattern] = target === undefined ? args : [target, ...args];
+  return subject && pattern && { cost: search(subject.size, pattern.size) };
+};
+
+/** Kubernetes computes with unsigned numbers, so a negative one is huge. */
+const unsigned = (value: number): number => (value < 0 ? MOST : value);
+
 const ESTIMATES: Readonly<Record<string, Estimate>> = {
   check: () => ({ cost: fixed(AUTHORIZATION_CHECK) }),
   fieldSelector: selector,
@@ -140,6 +156,16 @@ const ESTIMATES: Readonly<Record<string, Estimate>> = {
   min: traverses,
   indexOf: traverses,
   lastIndexOf: traverses,
+  includes: (given, params) =>
+    (given.target?.type.element ?? given.target?.type.key)
+      ? traverses(given, params)
+      : given.target && { cost: given.target.size },
+  getScheme: partOfUrl(1),
+  getHost: partOfUrl(1),
+  getHostname: partOfUrl(1),
+  getPort: partOfUrl(1),
+  getQuery: partOfUrl(1),
+  getEscapedPath: partOfUrl(3),
   url: reads,
   'jsonpatch.escapeKey': reads,
   lowerAscii: reads,
@@ -153,8 +179,7 @@ const ESTIMATES: Readonly<Record<string, Estimate>> = {
   join: joins,
   find: finds,
   findAll: finds,
-  // Only the form that is called on a string has a cost of its own.
-  matches: ({ target, args: [pattern] }) => target && pattern && { cost: search(target.size, pattern.size) },
+  matches,
   contains: ({ target, args: [part] }) => target && part && { cost: times(text(target.size), text(part.size)) },
   startsWith: parses,
   endsWith: parses,
@@ -172,11 +197,13 @@ const ESTIMATES: Readonly<Record<string, Estimate>> = {
   containsCIDR: contains({ min: 3, max: 7 }),
   validate: ({ args: [given] }) => given && { cost: scaled(text(given.size), NAME_PATTERN * PATTERN) },
   slice: ({ target, args: [start, end] }) =>
-    target && makesList(fixed(Math.max(0, whole(end, target.size.max) - whole(start, 0))), 1),
+    target && makesList(fixed(unsigned(whole(end, target.size.max) - whole(start, 0))), 1),
   'lists.range': ({ args: [size] }) => makesList(fixed(whole(size, MOST)), 1),
   reverse: ({ target }) => target && makesList(target.size, 1),
-  flatten: ({ target, args: [depth] }) =>
-    target && makesList(target.size, depth === undefined ? 1 : whole(depth, MOST)),
+  flatten: ({ target, args: [depth], isLegacy }) => {
+    const levels = isLegacy ? whole(depth, MOST) : unsigned(Number(depth?.literal ?? MOST));
+    return target && makesList(target.size, depth === undefined ? 1 : levels);
+  },
   distinct: ({ target }) => target && makesList(times(target.size, target.size), 2),
   sort: sorts,
   'sets.contains': compares(1),

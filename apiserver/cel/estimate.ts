@@ -2,16 +2,26 @@ import { LIST, MAP, OBJECT } from './call-cost.ts';
 import { type Checked, qualifiedName } from './check.ts';
 import { add, fixed, MOST, type Range, times, UNKNOWN, union } from './cost-range.ts';
 import { type Argument, type CallEstimate, estimateCall } from './estimate-call.ts';
-import type { Node } from './syntax.ts';
-import { DYN, type Type } from './types.ts';
+import { isConditional, type Node, rootOf } from './syntax.ts';
+import { DYN, STRING, type Type } from './types.ts';
 import { Uint } from './values.ts';
 
 /**
  * Returns the highest possible cost of an expression, from its types and the declared sizes of the data. Decides which
  * rules a CRD may have, so it agrees with kube-apiserver. Source: cel-go checker/cost.go.
  */
-export function estimate(root: Node, checked: Checked, declared: Type): number {
-  return new Estimator(checked, declared).cost(root).max;
+export function estimate(root: Node, checked: Checked, model: CostModel): number {
+  return new Estimator(checked, model).cost(root).max;
+}
+
+/** The inputs of an estimate other than the expression. */
+export interface CostModel {
+  /** The type of the variables, with their sizes. */
+  readonly declared: Type;
+  /** For device selectors: only this variable has the sizes, and an attribute has its size as a field too. */
+  readonly variable: string | undefined;
+  /** Selects the estimates of Kubernetes up to 1.37. Each of the two models rejects some rules that the other accepts. */
+  readonly isLegacy: boolean;
 }
 
 /** The sizes of the keys and values of a list or map. */
@@ -33,13 +43,17 @@ const EMPTY: Range = fixed(0);
 class Estimator {
   readonly #checked: Checked;
   readonly #declared: Type;
+  readonly #variable: string | undefined;
+  readonly #isLegacy: boolean;
   readonly #sizes = new Map<Node, Range>();
   readonly #entries = new Map<Node, Entries>();
   /** The path of each node's value in the declared data. */
   readonly #paths = new Map<Node, readonly string[]>();
   readonly #locals = new Map<string, Local[]>();
 
-  constructor(checked: Checked, declared: Type) {
+  constructor(checked: Checked, { declared, variable, isLegacy }: CostModel) {
+    this.#variable = variable;
+    this.#isLegacy = isLegacy;
     this.#checked = checked;
     this.#declared = declared;
   }
@@ -59,7 +73,11 @@ class Estimator {
       }
       case 'list': {
         const parts = node.items.map((item) => this.cost(item));
-        this.#entries.set(node, { of: 'list', key: fixed(1), value: this.#common(node.items) });
+        const items = this.#isLegacy
+          ? node.items
+          : node.items.flatMap((item, i) => (node.optional.has(i) ? contentOf(item) : [item]));
+        this.#sizes.set(node, fixed(items.length));
+        this.#entries.set(node, { of: 'list', key: fixed(1), value: this.#common(items) });
         return add(fixed(LIST), ...parts);
       }
       case 'map': {
@@ -95,10 +113,13 @@ class Estimator {
     // A qualified name is one variable.
     if (!this.#checked.types.has(node.operand)) return this.#name(node, qualifiedName(node) ?? '');
     const operand = this.cost(node.operand);
-    if (node.mode === 'test') return operand;
+    if (node.mode === 'test') return add(operand, fixed(!this.#isLegacy && hasComputedBranch(node.operand) ? 1 : 0));
     if (node.mode === 'optional') return add(operand, fixed(1));
-    this.#paths.set(node, [...this.#path(node.operand), node.field]);
-    return ['map', 'object'].includes(this.#type(node.operand).kind) ? add(operand, fixed(1)) : operand;
+    const path = this.#path(node.operand);
+    if (this.#isLegacy || path.length > 0) this.#paths.set(node, [...path, node.field]);
+    return !this.#isLegacy || ['map', 'object'].includes(this.#type(node.operand).kind)
+      ? add(operand, fixed(1))
+      : operand;
   }
 
   #path(node: Node): readonly string[] {
@@ -112,7 +133,8 @@ class Estimator {
   #size(node: Node): Range | undefined {
     const known = this.#sizes.get(node) ?? literalSize(node) ?? this.#declaredSize(this.#path(node));
     if (known !== undefined) return known;
-    if (isScalar(this.#type(node))) return fixed(1);
+    const type = this.#type(node);
+    if (isScalar(type) || (type.kind === 'type' && !this.#isLegacy)) return fixed(1);
     return node.kind === 'name' ? this.#locals.get(node.name)?.at(-1)?.size : undefined;
   }
 
@@ -122,10 +144,12 @@ class Estimator {
 
   #declaredSize(path: readonly string[]): Range | undefined {
     if (path.length === 0) return undefined;
+    if (this.#variable !== undefined && path[0] !== this.#variable) return undefined;
     let type: Type | undefined = this.#declared;
     for (const name of path.slice(1)) {
       if (name === '@items' || name === '@values') type = type.element ?? type.value;
       else if (name === '@keys') type = type.key;
+      else if (this.#variable !== undefined && type.value?.kind === 'dyn') type = type.value;
       else type = type.fields?.get(name)?.type;
       if (type === undefined) return undefined;
     }
@@ -145,6 +169,7 @@ class Estimator {
     const member = overloads[0]?.member === true;
     const before = member && target !== undefined ? this.cost(target) : EMPTY;
     const given = {
+      isLegacy: this.#isLegacy,
       target: member && target !== undefined ? this.#argument(target) : undefined,
       args: args.map((arg) => this.#argument(arg)),
     };
@@ -214,6 +239,14 @@ class Estimator {
       const mapped = add(range, fixed(LIST + (node.macro === 'optMap' ? 2 : 1)), inner);
       return add(range, fixed(1), union(mapped, fixed(1)));
     }
+    if (node.macro === 'bind') {
+      const local = {
+        path: this.#path(node.range),
+        size: this.#size(node.range),
+        entries: this.#entriesOf(node.range),
+      };
+      return add(range, fixed(LIST), this.#bound(name, local, node));
+    }
     if (node.macro === 'sortBy') return this.#sortBy(node, range);
     const { filter, result } = this.#inLoop(node);
     const count = this.#size(node.range) ?? UNKNOWN;
@@ -250,9 +283,11 @@ class Estimator {
   /** Estimates `sortBy`, which binds the list to a name, collects its keys and sorts by them. */
   #sortBy(node: Node & { kind: 'fold' }, range: Range): Range {
     const { result } = this.#inLoop(node);
-    const count = this.#size(node.range) ?? UNKNOWN;
+    const count = this.#declaredSize(this.#path(node.range)) ?? this.#size(node.range) ?? UNKNOWN;
     const keys = add(fixed(LIST + 2), times(count, add(result, fixed(LIST + 2))));
-    const element = node.result === undefined ? DYN : this.#type(node.result);
+    const key = node.result === undefined ? DYN : this.#type(node.result);
+    // A dynamic key may be a string, which costs the most.
+    const element = key.kind === 'dyn' ? STRING : key;
     const list: Argument = {
       type: { kind: 'list', element },
       size: count,
@@ -260,16 +295,21 @@ class Estimator {
       itemSize: UNKNOWN,
       literal: undefined,
     };
-    const sorted = estimateCall({ name: 'sort', params: [list.type] }, { target: list, args: [] });
+    const sorted = estimateCall(
+      { name: 'sort', params: [list.type] },
+      { target: list, args: [], isLegacy: this.#isLegacy },
+    );
     if (sorted.size !== undefined) this.#sizes.set(node, sorted.size);
     this.#entries.delete(node);
     return add(range, fixed(LIST + 1), keys, sorted.cost);
   }
 
   /** Returns the cost of the result with a name bound around it. */
-  #bound(name: string, local: Local, { result }: Node & { kind: 'fold' }): Range {
+  #bound(name: string, local: Local, node: Node & { kind: 'fold' }): Range {
+    const { macro, result } = node;
     this.#push(name, local);
     const cost = result === undefined ? EMPTY : this.cost(result);
+    if (macro === 'bind' && result !== undefined) this.#copySizes(node, result);
     this.#locals.get(name)?.pop();
     return cost;
   }
@@ -295,12 +335,24 @@ function stepCost({ macro, filter: condition }: Node & { kind: 'fold' }, filter:
   return condition === undefined ? taken : add(filter, union(taken, fixed(1)));
 }
 
+/** Returns the item that an optional element adds to a list, if any. */
+const contentOf = (node: Node): readonly Node[] =>
+  node.kind === 'call' && qualifiedName(node.target) === 'optional' ? node.args : [node];
+
+/** Reports whether a chain of fields starts at a condition with a branch that is no such chain. */
+function hasComputedBranch(node: Node): boolean {
+  const root = rootOf(node);
+  if (!isConditional(root)) return false;
+  const isChain = (branch: Node): boolean =>
+    branch.kind === 'name' || rootOf(branch) !== branch || isConditional(branch);
+  return root.kind !== 'call' || root.args.slice(1).some((branch) => !isChain(branch) || hasComputedBranch(branch));
+}
+
 const SCALARS = ['bool', 'double', 'duration', 'int', 'timestamp', 'uint'];
 const isScalar = ({ kind, element = DYN }: Type): boolean =>
   kind === 'optional' ? isScalar(element) : SCALARS.includes(kind);
 
 function literalSize(node: Node): Range | undefined {
-  if (node.kind === 'list') return fixed(node.items.length);
   if (node.kind === 'map') return fixed(node.entries.length);
   if (node.kind !== 'literal') return undefined;
   const { value } = node;

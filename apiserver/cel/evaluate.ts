@@ -1,17 +1,18 @@
 import { ownOf } from '../scheme/json.ts';
 import { patternError } from '../scheme/patterns.ts';
-import { callCost, LIST, MAP, needsCostFirst, OBJECT } from './call-cost.ts';
+import { access } from './access.ts';
+import { compileCall } from './call.ts';
+import { LIST, MAP, OBJECT } from './call-cost.ts';
 import { type Checked, qualifiedName } from './check.ts';
-import { overloadsOf, TYPE_NAMES } from './environment.ts';
+import { TYPE_NAMES } from './environment.ts';
 import { equal } from './equality.ts';
 import { EvaluationError } from './errors.ts';
 import { type Fold, runFold, truth } from './fold.ts';
-import { type Run, spend } from './frame.ts';
-import { fits, noOverload, type Overload, unfit } from './functions.ts';
+import { type Run, readLocal, spend } from './frame.ts';
 import { CEL_LIMITS } from './limits.ts';
-import type { Node } from './syntax.ts';
-import { DYN, type Type, typeText } from './types.ts';
-import { isDictionary, List, type Opaque, Optional, Table, TypeValue, typeNameOf, Uint, type Value } from './values.ts';
+import { isConditional, isIndex, type Node, rootOf } from './syntax.ts';
+import { typeName } from './types.ts';
+import { isKey, keyId, List, type Opaque, Optional, Table, TypeValue, type Value } from './values.ts';
 
 /** Compiles a checked tree to functions. They throw EvaluationError and CostExceeded. */
 export function compile(root: Node, checked: Checked): Run {
@@ -31,11 +32,18 @@ class Compiler {
     this.#checked = checked;
   }
 
-  #type(node: Node): Type {
-    return this.#checked.types.get(node) ?? DYN;
+  /** Reading a variable, or a part of any value, takes one step in addition to those of the fields and indexes. */
+  run(node: Node): Run {
+    const read = this.#read(node);
+    if (this.#constants.has(node) || !isChargedRead(node)) return read;
+    return (frame) => {
+      spend(frame, 1);
+      return read(frame);
+    };
   }
 
-  run(node: Node): Run {
+  /** Compiles an operand of a read or a branch of a condition, which does not take that step. */
+  #read(node: Node): Run {
     const run = this.#plain(node);
     if (!this.#isConstant(node)) return run;
     const value = run({ variables: {}, locals: [], cost: 0, limit: CEL_LIMITS.evaluationCost });
@@ -46,14 +54,24 @@ class Compiler {
   /** Must be called after the node's children were compiled. */
   #isConstant(node: Node): boolean {
     const areConstants = (nodes: readonly Node[]): boolean => nodes.every((part) => this.#constants.has(part));
-    if (node.kind === 'literal') return true;
+    if (node.kind === 'literal' || this.#typeNamed(node) !== undefined) return true;
+    if (this.#constantSet(node)?.length === 0) return true;
     if (node.kind === 'list') return node.optional.size === 0 && areConstants(node.items);
     if (node.kind === 'map')
       return node.entries.every(({ key, value, optional }) => !optional && areConstants([key, value]));
     return node.kind === 'call' && CONVERSIONS.has(node.name) && node.target === undefined && areConstants(node.args);
   }
 
+  #typeNamed(node: Node): TypeValue | undefined {
+    if (this.#checked.types.get(node)?.kind !== 'type') return undefined;
+    const name = qualifiedName(node) ?? '';
+    const type = this.#locals.includes(name) ? undefined : TYPE_NAMES.get(name);
+    return type && new TypeValue(typeName(type));
+  }
+
   #plain(node: Node): Run {
+    const type = this.#typeNamed(node);
+    if (type !== undefined) return () => type;
     switch (node.kind) {
       case 'literal': {
         const { value } = node;
@@ -88,101 +106,56 @@ class Compiler {
 
   #name(name: string): Run {
     const slot = this.#locals.lastIndexOf(name);
-    if (slot >= 0)
-      return (frame) => {
-        spend(frame, 1);
-        return frame.locals[slot] as Value;
-      };
-    const type = TYPE_NAMES.get(name);
+    if (slot >= 0) return (frame) => readLocal(frame, slot);
     return (frame) => {
       const value = ownOf(frame.variables, name);
-      if (value === undefined && type !== undefined) return typeValue(type);
-      spend(frame, 1);
       if (value === undefined) throw new EvaluationError(`no such attribute(s): ${name}`);
       return value;
     };
   }
 
   #select(node: Node & { kind: 'select' }): Run {
-    const type = TYPE_NAMES.get(qualifiedName(node) ?? '');
-    if (type !== undefined && !this.#checked.types.has(node.operand)) return () => typeValue(type);
-    const path = qualifiedName(node) ?? '';
-    if (!this.#checked.types.has(node.operand)) return this.#name(path);
-    const { field, mode } = node;
-    const operand = this.#attributed(node.operand);
-    return (frame) => {
-      const given = operand(frame);
-      const isOptional = given instanceof Optional;
-      const from = isOptional ? given.value : given;
-      if (from === undefined) return mode === 'test' ? false : Optional.none;
-      const found = fieldOf(from, field);
-      if (mode === 'value' || (mode === 'optional' && found !== undefined)) spend(frame, 1);
-      if (mode === 'test') return found !== undefined;
-      if (mode === 'optional') return found === undefined ? Optional.none : new Optional(found);
-      if (isOptional) return found === undefined ? Optional.none : new Optional(found);
-      if (found === undefined) throw new EvaluationError(`no such key: ${field}`);
-      return found;
-    };
+    // A qualified name is one variable.
+    if (!this.#checked.types.has(node.operand)) return this.#name(qualifiedName(node) ?? '');
+    return access(this.#read(node.operand), () => node.field, {
+      mode: node.mode,
+      isFirst: rootOf(node) === node.operand,
+    });
   }
 
   #call(node: Node & { kind: 'call' }): Run {
     const { name } = node;
-    const checked = this.#checked.overloads.get(node) ?? [];
-    // A list of no known type takes any whole number.
-    const isUntyped = name === '_[_]' && node.args[0] !== undefined && this.#type(node.args[0]).kind === 'dyn';
-    const forms = isUntyped ? (overloadsOf(name) ?? checked) : checked;
+    const forms = this.#checked.overloads.get(node) ?? [];
     const operands = forms[0]?.member === true && node.target !== undefined ? [node.target, ...node.args] : node.args;
-    const isIndex = name === '_[_]' || name === '_[?_]';
-    const args = operands.map((operand, i) => (isIndex && i === 0 ? this.#attributed(operand) : this.run(operand)));
-    if (name === '_?_:_') return conditional(args, operands.map(isAttribute));
-    if (name === '@in' && this.#isKnownSet(operands[1])) return this.#member(args, forms[0]);
-    if (name === 'or' || name === 'orValue') return fallback(name, args);
-    this.#checkPattern(name, operands[1]);
-    const known = forms.length === 1 && operands.every((operand) => isKnown(this.#type(operand)));
-    const full = forms[0]?.name ?? name;
-    const costFirst = needsCostFirst(full);
-    // The name of an index is part of the step that it makes.
-    const isRead = isIndex && isAttribute(operands[1]);
-    return (frame) => {
-      const values = args.map((arg) => arg(frame));
-      if (isIndex && values[0] instanceof List) values[1] = placeOf(values[1]);
-      const form = known
-        ? forms[0]
-        : forms.find(({ params }) => params.every((param, i) => fits(param, values[i] ?? null)));
-      if (form === undefined) throw new EvaluationError(isIndex ? notFound(values) : unfit(name, values));
-      if (costFirst) spend(frame, callCost(form, values, null));
-      const result = answer(form, values);
-      if (isIndex) spend(frame, result === Optional.none || isRead ? 0 : 1);
-      else if (!costFirst) spend(frame, callCost(form, values, result));
-      return result;
-    };
+    const args = operands.map((operand, i) =>
+      isIndex(node) || (name === '_?_:_' && i > 0) ? this.#read(operand) : this.run(operand),
+    );
+    const [first = NOTHING, second = NOTHING, third = NOTHING] = args;
+    if (isIndex(node))
+      return access(first, second, {
+        mode: name === '_[_]' ? 'value' : 'optional',
+        isFirst: rootOf(node) === operands[0],
+      });
+    if (name === '_?_:_') return (frame) => (truth(first(frame)) ? second(frame) : third(frame));
+    if (name === 'or' || name === 'orValue') return fallback(name, first, second);
+    const set = this.#constantSet(node);
+    if (set !== undefined) return membership(first, set);
+    if (['matches', 'find', 'findAll'].includes(name)) this.#checkPattern(operands[1]);
+    return compileCall(forms, args);
   }
 
-  #checkPattern(name: string, node: Node | undefined): void {
-    const pattern = node === undefined || !['find', 'findAll'].includes(name) ? undefined : this.#constants.get(node);
+  #checkPattern(node: Node | undefined): void {
+    const pattern = node && this.#constants.get(node);
     const problem = typeof pattern === 'string' ? patternError(pattern) : undefined;
     if (problem !== undefined) throw new EvaluationError(problem);
   }
 
-  /** Reading from anything but a variable or its fields counts as one more step. */
-  #attributed(node: Node): Run {
-    const run = this.run(node);
-    if (isAttribute(node) || (node.kind === 'call' && node.name === '_?_:_')) return run;
-    return (frame) => {
-      const value = run(frame);
-      spend(frame, 1);
-      return value;
-    };
-  }
-
-  /** A constant list of plain values is looked up, not searched. */
-  #isKnownSet(node: Node | undefined): boolean {
-    const value = node === undefined ? undefined : this.#constants.get(node);
-    return value instanceof List && value.values().every((item) => item === null || typeof item !== 'object');
-  }
-
-  #member([item, list]: readonly Run[], form: Overload | undefined): Run {
-    return (frame) => form?.run(item?.(frame) ?? null, list?.(frame) ?? null) ?? false;
+  /** Returns the items if the node is `x in [...]` with plain constants, which are looked up at no cost. */
+  #constantSet(node: Node): readonly Value[] | undefined {
+    if (node.kind !== 'call' || node.name !== '@in' || this.#checked.overloads.get(node)?.length !== 1)
+      return undefined;
+    const list = node.args[1] && this.#constants.get(node.args[1]);
+    return list instanceof List && list.values().every(isKey) ? list.values() : undefined;
   }
 
   #list({ items, optional }: Node & { kind: 'list' }): Run {
@@ -234,21 +207,13 @@ class Compiler {
     this.#locals.length = slot;
     const { macro, names } = node;
     const isConstant = node.result !== undefined && this.#constants.has(node.result);
-    const fold: Fold = { macro, range, slot, both: names.length === 2, filter, result, isConstant };
+    const isKeyTyped = node.result !== undefined && this.#checked.types.get(node.result)?.kind !== 'dyn';
+    const fold: Fold = { isKeyTyped, macro, range, slot, both: names.length === 2, filter, result, isConstant };
     return (frame) => runFold(fold, frame);
   }
 }
 
-const typeValue = (type: Type): TypeValue => new TypeValue(TYPE_TEXTS[type.kind] ?? typeText(type));
-const TYPE_TEXTS: Readonly<Record<string, string>> = {
-  timestamp: 'google.protobuf.Timestamp',
-  duration: 'google.protobuf.Duration',
-  null: 'null_type',
-  list: 'list',
-  map: 'map',
-  optional: 'optional_type',
-  type: 'type',
-};
+const NOTHING: Run = () => null;
 
 /** An object that an expression constructed: `Object{spec: …}`. */
 export class Made implements Opaque {
@@ -264,24 +229,6 @@ export class Made implements Opaque {
       [...this.fields].every(([name, value]) => equal(value, other.fields.get(name) ?? null))
     );
   }
-}
-
-function fieldOf(from: Value, field: string): Value | undefined {
-  if (from !== null && isDictionary(from)) return from.get(field);
-  if (from instanceof Made) return from.fields.get(field);
-  return undefined;
-}
-
-const isKnown = ({ kind, element, key, value }: Type): boolean =>
-  kind !== 'dyn' &&
-  kind !== 'null' &&
-  [element, key, value].every((part) => part === undefined || part.kind !== 'null');
-
-function answer(form: Overload, values: readonly Value[]): Value {
-  const [a, b, c, d] = values;
-  // Nearly all calls have few arguments, and spreading them costs more than most functions do.
-  if (values.length <= 2) return form.run(a as Value, b as Value);
-  return form.run(a as Value, b as Value, c as Value, d as Value);
 }
 
 /** An operand that decides the result absorbs errors in the others. */
@@ -303,41 +250,30 @@ function logic(parts: readonly Run[], decides: boolean): Run {
   };
 }
 
-/** A branch that only reads a variable or its fields saves a step. */
-function conditional([condition, yes, no]: readonly Run[], reads: readonly boolean[]): Run {
+function fallback(name: string, target: Run, other: Run): Run {
   return (frame) => {
-    const holds = truth(condition?.(frame) ?? null);
-    if (reads[holds ? 1 : 2] === true) frame.cost--;
-    return (holds ? yes?.(frame) : no?.(frame)) ?? null;
-  };
-}
-
-function fallback(name: string, [target, other]: readonly Run[]): Run {
-  return (frame) => {
-    const value = target?.(frame) ?? null;
-    if (!(value instanceof Optional)) throw new EvaluationError(noOverload(name, [value]));
+    const value = target(frame);
+    if (!(value instanceof Optional)) throw new EvaluationError('no such overload');
     if (value.value !== undefined) return name === 'or' ? value : value.value;
-    return other?.(frame) ?? null;
+    const alternative = other(frame);
+    if (name === 'or' && !(alternative instanceof Optional)) throw new EvaluationError('no such overload');
+    return alternative;
   };
 }
 
-/** Accepts a whole number of any numeric type as a list index. */
-function placeOf(key: Value = null): Value {
-  if (key instanceof Uint) return key.value;
-  return typeof key === 'number' && Number.isInteger(key) ? BigInt(key) : key;
+function membership(item: Run, items: readonly Value[]): Run {
+  if (items.length === 0) return () => false;
+  const keys = new Set(items.filter((one) => !Number.isNaN(one)).map(keyId));
+  return (frame) => {
+    const value = item(frame);
+    return isKey(value) && keys.has(keyId(value));
+  };
 }
 
-/** Indexing a value that is not indexable is a missing-key error. */
-function notFound([from = null, key = null]: readonly Value[]): string {
-  if (from instanceof List)
-    return typeof key === 'number'
-      ? `unsupported index value ${key} in list`
-      : `unsupported index type '${typeNameOf(key)}' in list`;
-  return `no such key: ${key instanceof Uint ? key.value : String(key)}`;
+/** `has` and the parts of a conditional value are read without the additional step. */
+function isChargedRead(node: Node): boolean {
+  if (node.kind === 'name') return true;
+  if (node.kind === 'select' && node.mode === 'test') return false;
+  const root = rootOf(node);
+  return root !== node && !isConditional(root);
 }
-
-/** Reports whether the node is a variable, or a field or index of one. */
-const isAttribute = (node: Node | undefined): boolean =>
-  node?.kind === 'name' ||
-  (node?.kind === 'select' && node.mode !== 'test') ||
-  (node?.kind === 'call' && (node.name === '_[_]' || node.name === '_[?_]'));

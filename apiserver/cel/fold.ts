@@ -1,10 +1,11 @@
+import { keyText } from './access.ts';
+import { spendUnresolved } from './call.ts';
 import { LIST, selfComparison } from './call-cost.ts';
-import { compare } from './equality.ts';
 import { EvaluationError } from './errors.ts';
 import { type Frame, type Run, spend } from './frame.ts';
-import { noOverload } from './functions.ts';
+import { sortedBy } from './library/lists.ts';
 import type { Macro } from './syntax.ts';
-import { isDictionary, keyId, List, Optional, Table, typeNameOf, type Value } from './values.ts';
+import { goTypeOf, isDictionary, keyId, List, Optional, Table, typeNameOf, type Value } from './values.ts';
 
 /** A macro over the elements of a list or a map, compiled. */
 export interface Fold {
@@ -18,6 +19,8 @@ export interface Fold {
   readonly result: Run | undefined;
   /** The result is known before the expression runs. */
   readonly isConstant: boolean;
+  /** The checker knows the type by which `sortBy` sorts. */
+  readonly isKeyTyped: boolean;
 }
 
 /**
@@ -27,7 +30,10 @@ export interface Fold {
 export function runFold(fold: Fold, frame: Frame): Value {
   const { macro } = fold;
   if (macro === 'optMap' || macro === 'optFlatMap') return mapOptional(fold, frame);
+  if (macro === 'bind') return bind(fold, frame);
   const over = fold.range(frame);
+  if (fold.both && !(over instanceof List || isDictionary(over)))
+    throw new EvaluationError(`unsupported comprehension range type: ${goTypeOf(over)}`);
   const elements = elementsOf(over);
   const at = (i: number): void => {
     const [key, value] = elements.at(i);
@@ -47,19 +53,9 @@ interface Elements {
 function elementsOf(over: Value): Elements {
   if (over instanceof List) return { size: over.size, at: (i) => [BigInt(i), over.at(i)] };
   if (over === null || !isDictionary(over))
-    throw new EvaluationError(`got 'types.${goName(over)}', expected iterable type`);
+    throw new EvaluationError(`got '${goTypeOf(over)}', expected iterable type`);
   const keys = over.keys();
   return { size: keys.length, at: (i) => [keys[i] ?? null, over.get(keys[i] ?? null) ?? null] };
-}
-
-/** Returns cel-go's name of a type, such as `String` or `Int`. */
-function goName(value: Value): string {
-  const name =
-    typeNameOf(value)
-      .replace(/_type$/, '')
-      .split('.')
-      .at(-1) ?? '';
-  return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
 type At = (i: number) => void;
@@ -98,7 +94,8 @@ function isOne({ filter }: Fold, size: number, at: At, frame: Frame): boolean {
   return count === 1;
 }
 
-function collected({ macro, slot, filter, result, isConstant }: Fold, size: number, at: At, frame: Frame): Value {
+function collected(fold: Fold, size: number, at: At, frame: Frame): Value {
+  const { macro, slot, filter, result, isConstant } = fold;
   const kept: Value[] = [];
   const entries: (readonly [Value, Value])[] = [];
   const step = macro === 'filter' ? LIST + 3 : isConstant ? 2 : LIST + 2;
@@ -111,44 +108,70 @@ function collected({ macro, slot, filter, result, isConstant }: Fold, size: numb
     if (macro === 'transformMap' || macro === 'sortBy') entries.push([element, value]);
     else if (macro === 'transformMapEntry' && value !== null && isDictionary(value))
       entries.push(...value.keys().map((key) => [key, value.get(key) ?? null] as const));
+    else if (macro === 'transformMapEntry')
+      throw new EvaluationError(`no such overload: cel.@mapInsert(map, ${typeNameOf(value)})`);
     else kept.push(value);
   }
   spend(frame, 1);
-  if (macro === 'sortBy') return sorted(entries, frame);
+  if (macro === 'sortBy') return sorted(fold, entries, frame);
   return macro === 'transformMap' || macro === 'transformMapEntry' ? inserted(entries) : new List(kept);
 }
 
 /** The list is named once, and read twice: for its keys, and to sort it. */
-function sorted(entries: readonly (readonly [Value, Value])[], frame: Frame): List {
-  spend(frame, 2 + selfComparison(new List(entries.map(([, key]) => key))));
-  return new List([...entries].sort((a, b) => compare(a[1], b[1]) ?? 0).map(([element]) => element));
+function sorted({ isKeyTyped }: Fold, entries: readonly (readonly [Value, Value])[], frame: Frame): List {
+  spend(frame, 2);
+  const charge = isKeyTyped ? spend : spendUnresolved;
+  charge(frame, selfComparison(new List(entries.map(([, key]) => key))));
+  return new List(sortedBy(entries, ([, key]) => key).map(([element]) => element));
 }
 
 function inserted(entries: readonly (readonly [Value, Value])[]): Table {
   const seen = new Set<string>();
   for (const [key] of entries) {
     const id = keyId(key);
-    if (seen.has(id)) throw new EvaluationError(`insert failed: key ${String(key)} already exists`);
+    if (seen.has(id)) throw new EvaluationError(`insert failed: key ${keyText(key)} already exists`);
     seen.add(id);
   }
   return new Table(entries);
 }
 
-/** The loop reads the optional twice: to test for a value, and to get it. */
+/** The expansion reads the optional to test for a value, and again when the result first uses the variable. */
 function mapOptional({ macro, range, slot, result }: Fold, frame: Frame): Value {
   const before = frame.cost;
   const over = range(frame);
-  const cost = frame.cost - before;
-  if (!(over instanceof Optional)) throw new EvaluationError(noOverload('hasValue', [over]));
   spend(frame, 1);
+  if (!(over instanceof Optional)) throw new EvaluationError(`no such overload: hasValue(${typeNameOf(over)})`);
   if (over.value === undefined) {
     spend(frame, 1);
     return Optional.none;
   }
-  frame.locals[slot] = over.value;
-  spend(frame, cost + (macro === 'optMap' ? 2 : 1));
+  const { value } = over;
+  const cost = frame.cost - before;
+  frame.locals[slot] = () => {
+    spend(frame, cost);
+    frame.locals[slot] = value;
+    return value;
+  };
   const mapped = result?.(frame) ?? null;
-  return macro === 'optMap' ? new Optional(mapped) : mapped;
+  if (macro === 'optFlatMap') return mapped;
+  spend(frame, 1);
+  return new Optional(mapped);
+}
+
+/** The value is computed when it is first used, so an unused one cannot fail. */
+function bind({ range, slot, result }: Fold, frame: Frame): Value {
+  frame.locals[slot] = () => {
+    // The value's own loops use the same slots as those that are running now.
+    const running = frame.locals.splice(slot);
+    try {
+      const value = range(frame);
+      running[0] = value;
+      return value;
+    } finally {
+      frame.locals.splice(slot, frame.locals.length, ...running);
+    }
+  };
+  return result?.(frame) ?? null;
 }
 
 /** Returns a condition's value. Anything but a boolean is an error. */

@@ -17,7 +17,7 @@ import {
   typeOf,
   UINT,
 } from './types.ts';
-import { isDictionary, List, type Opaque, Optional, TypeValue, typeNameOf, Uint, type Value } from './values.ts';
+import { isDictionary, List, type Opaque, Optional, TypeValue, Uint, type Value } from './values.ts';
 
 /** One overload of a function: its parameter types, result type and implementation. */
 export interface Overload {
@@ -88,7 +88,16 @@ export interface WrittenOverload {
 /** Declares an overload. The types of `run` follow from its signature. */
 export const overload = (form: string, run: WrittenOverload['run']): WrittenOverload => ({ form, run });
 
-export function readOverload({ form, run }: WrittenOverload): Overload {
+/** Declares an overload that the evaluator implements itself, because it may skip an argument. */
+export const special = (form: string): WrittenOverload => overload(form, () => null);
+
+export const readOverload = ({ form, run }: WrittenOverload): Overload => ({
+  ...readSignature(form),
+  run: run as unknown as Overload['run'],
+});
+
+/** Parses the `form` of a written overload. */
+export function readSignature(form: string): Omit<Overload, 'run'> {
   const [, target, name = '', params = '', result = ''] = FORM.exec(form) ?? [];
   // Commas inside < > belong to a type.
   const given = params === '' ? [] : params.split(/,(?![^<]*>)/).map((param) => typeFrom(param.trim()));
@@ -97,7 +106,6 @@ export function readOverload({ form, run }: WrittenOverload): Overload {
     member: target !== undefined,
     params: target === undefined ? given : [typeFrom(target), ...given],
     result: typeFrom(result),
-    run: run as unknown as Overload['run'],
   };
 }
 
@@ -138,25 +146,3 @@ export function fits(type: Type, value: Value): boolean {
       return value !== null && typeof value === 'object' && (value as Opaque).typeName === type.name;
   }
 }
-
-const COMPARABLE = ['bool', 'int', 'uint', 'double', 'string', 'bytes'].concat(
-  'google.protobuf.Timestamp',
-  'google.protobuf.Duration',
-);
-
-/**
- * Returns the message for operands that an operator or function does not accept. cel-go names only those that the first
- * value does not support.
- */
-export function unfit(name: string, args: readonly Value[]): string {
-  const [first = null] = args;
-  const isOrder = ['_<_', '_<=_', '_>_', '_>=_'].includes(name);
-  if (name === 'size' || (isOrder && !COMPARABLE.includes(typeNameOf(first)))) return `no such overload: ${name}`;
-  return CONVERTERS.has(name) ? noOverload(name, args) : 'no such overload';
-}
-
-const CONVERTERS = new Set('bool bytes double duration int string timestamp uint'.split(' '));
-
-/** Returns the message when no overload of the function takes the arguments of a call. */
-export const noOverload = (name: string, args: readonly Value[]): string =>
-  `no such overload: ${name}(${args.map(typeNameOf).join(', ')})`;

@@ -2,8 +2,8 @@ import { patternError } from '../scheme/patterns.ts';
 import type { Problem } from './errors.ts';
 import { formatProblem } from './library/formatting.ts';
 import type { Node } from './syntax.ts';
-import { parseDuration, parseTimestamp } from './times.ts';
-import { DYN, isEquivalent, type Type, typeText } from './types.ts';
+import { isMoment, parseDuration, parseTimestamp, SECOND } from './times.ts';
+import { DYN, sameType, type Type, typeName, typeText } from './types.ts';
 
 export type CallNode = Node & { readonly kind: 'call' };
 
@@ -42,34 +42,38 @@ export const mixedProblems = (
 function odd([first, ...others]: readonly (readonly [Node, Type])[]): readonly Problem[] {
   const wanted = first?.[1] ?? DYN;
   return others.flatMap(([{ at }, type]) =>
-    isEquivalent(wanted, type)
+    sameType(wanted, type)
       ? []
       : [{ at, message: `expected type '${typeText(wanted)}' but found '${typeText(type)}'` }],
   );
 }
 
 function problemOf(call: CallNode, types: ReadonlyMap<Node, Type>): Problem | undefined {
-  const { name, target, args } = call;
+  const { name, args } = call;
   if (name === 'format') return ofFormat(call, types);
-  const last = args.at(-1) ?? target;
-  if (last?.kind !== 'literal' || typeof last.value !== 'string') return undefined;
-  const text = last.value;
+  // As in cel-go, this is the text, not the pattern, of the global function `matches`.
+  const [first] = args;
+  if (
+    name === 'timestamp' &&
+    first?.kind === 'literal' &&
+    typeof first.value === 'bigint' &&
+    !isMoment(first.value * SECOND)
+  )
+    return { at: first.at, message: 'invalid timestamp argument' };
+  if (first?.kind !== 'literal' || typeof first.value !== 'string') return undefined;
+  const text = first.value;
   const isBad =
     (name === 'matches' && patternError(text) !== undefined) ||
     (name === 'timestamp' && parseTimestamp(text) === undefined) ||
     (name === 'duration' && parseDuration(text) === undefined);
-  return isBad ? { at: last.at, message: `invalid ${name} argument` } : undefined;
+  return isBad ? { at: first.at, message: `invalid ${name} argument` } : undefined;
 }
 
 function ofFormat({ at, target, args: [list] }: CallNode, types: ReadonlyMap<Node, Type>): Problem | undefined {
   if (target?.kind !== 'literal' || typeof target.value !== 'string' || list?.kind !== 'list') return undefined;
   const found = list.items.map((item) => types.get(item) ?? DYN);
-  const problem = formatProblem(target.value, found, found.map(nameOf));
+  const problem = formatProblem(target.value, found, found.map(typeName));
   if (problem === undefined) return undefined;
   const { argument, message } = problem;
   return { at: argument === undefined ? at : (list.items[argument]?.at ?? at), message };
 }
-
-/** Returns a type's name without its parameters. */
-const nameOf = (type: Type): string =>
-  type.kind === 'null' ? 'null_type' : type.kind === 'object' ? 'map' : typeText(type).replace(/\(.*$/, '');

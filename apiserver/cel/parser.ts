@@ -1,11 +1,9 @@
 import { CEL_LIMITS } from './limits.ts';
 import type { Entry, Macro, Node } from './syntax.ts';
 import { SyntaxProblem, type Token, tokensOf } from './tokens.ts';
+import { RESERVED_WORDS } from './types.ts';
 import { Uint, type Value } from './values.ts';
 
-const RESERVED = new Set(
-  'as break const continue else for function if import let loop package namespace return var void while'.split(' '),
-);
 const STARTS =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}";
 const MAX_INT = 2n ** 63n;
@@ -14,21 +12,23 @@ const MAX_INT = 2n ** 63n;
  * Parses an expression into a tree. Errors: SyntaxProblem. Source: cel-spec, grammar; its macros are nodes of their
  * own.
  */
-export function parse(source: string): Node {
+export function parse(source: string, { hasBindings = false, hasQuotedNames = true } = {}): Node {
   if (source.length > CEL_LIMITS.sourceLength) {
     const why = `expression code point size exceeds limit: size: ${source.length}, limit ${CEL_LIMITS.sourceLength}`;
     throw new SyntaxProblem(0, why);
   }
-  const parser = new Parser(tokensOf(source));
+  const parser = new Parser(tokensOf(source, { hasQuotedNames }), { hasBindings });
   return parser.whole();
 }
 
 class Parser {
   readonly #tokens: readonly Token[];
+  readonly #hasBindings: boolean;
   #next = 0;
   #depth = 0;
 
-  constructor(tokens: readonly Token[]) {
+  constructor(tokens: readonly Token[], { hasBindings }: { readonly hasBindings: boolean }) {
+    this.#hasBindings = hasBindings;
     this.#tokens = tokens;
   }
 
@@ -179,14 +179,17 @@ class Parser {
     const optional = this.#skip('?');
     const token = this.#take();
     // Any word can name a field, except literals and operators.
-    if (token.kind !== 'name' || ['in', 'true', 'false', 'null'].includes(token.text))
+    if (!isField(token) || ['in', 'true', 'false', 'null'].includes(token.text))
       throw new SyntaxProblem(token.at, `no viable alternative at input '.${token.kind === 'end' ? '' : token.text}'`);
     const field = token.text.replaceAll('`', '');
-    if (optional || !this.#is('('))
+    if (optional || token.kind === 'quoted' || !this.#is('('))
       return { kind: 'select', at, operand, field, mode: optional ? 'optional' : 'value' };
     const open = this.#take();
     const args = this.#args();
-    return macroOf(field, operand, args, open.at) ?? { kind: 'call', at: open.at, name: field, target: operand, args };
+    const plain: Node = { kind: 'call', at: open.at, name: field, target: operand, args };
+    if (this.#hasBindings && field === 'bind' && operand.kind === 'name' && operand.name === 'cel')
+      return binding(args, open.at) ?? plain;
+    return macroOf(field, operand, args, open.at) ?? plain;
   }
 
   #index(operand: Node): Node {
@@ -222,7 +225,7 @@ class Parser {
       if (text === '.' && this.#peek().kind === 'name') return this.#word(this.#take());
       throw this.#unexpectedStart(token);
     }
-    if (kind === 'end') throw this.#unexpectedStart(token);
+    if (kind === 'end' || kind === 'quoted') throw this.#unexpectedStart(token);
     return { kind: 'literal', at, value: literalOf(token) };
   }
 
@@ -231,12 +234,12 @@ class Parser {
     const constants: Readonly<Record<string, Value>> = { true: true, false: false, null: null };
     if (Object.hasOwn(constants, text)) return { kind: 'literal', at, value: constants[text] as Value };
     if (text === 'in') throw this.#unexpectedStart(token);
-    if (RESERVED.has(text)) throw new SyntaxProblem(at, `reserved identifier: ${text}`, true);
+    if (RESERVED_WORDS.has(text)) throw new SyntaxProblem(at, `reserved identifier: ${text}`, true);
     if (this.#is('(')) {
       const open = this.#take();
       const args = this.#args();
       const [first] = args;
-      if (text === 'has' && first !== undefined && args.length === 1) return presence(first);
+      if (text === 'has' && first !== undefined && args.length === 1) return presence(first, open.at);
       return { kind: 'call', at: open.at, name: text, target: undefined, args };
     }
     return this.#object(text, at) ?? { kind: 'name', at, name: text };
@@ -255,7 +258,7 @@ class Parser {
     this.#next = ahead + 1;
     const brace = word(0)?.at ?? at;
     const fields = this.#entries((token) => {
-      if (token.kind !== 'name') throw this.#unexpected(token, "{'}', ',', '?', IDENTIFIER}");
+      if (!isField(token)) throw this.#unexpected(token, "{'}', ',', '?', IDENTIFIER}");
       this.#next++;
       return { kind: 'name', at: token.at, name: token.text.replaceAll('`', '') };
     });
@@ -293,6 +296,8 @@ class Parser {
   }
 }
 
+const isField = ({ kind }: Token): boolean => kind === 'name' || kind === 'quoted';
+
 const call = (name: string, at: number, args: readonly Node[]): Node => ({
   kind: 'call',
   at,
@@ -313,9 +318,9 @@ function literalOf({ kind, at, value }: Token): Value {
   return value as Value;
 }
 
-function presence(operand: Node): Node {
+function presence(operand: Node, at: number): Node {
   if (operand.kind !== 'select') throw new SyntaxProblem(operand.at, 'invalid argument to has() macro', true);
-  return { ...operand, mode: 'test' };
+  return { ...operand, at, mode: 'test' };
 }
 
 /** Names of variables, then expressions: `list.map(x, x > 0, x * 2)`. */
@@ -355,6 +360,14 @@ const MACROS: Readonly<Record<string, readonly (readonly [macro: Macro, names: n
   sortBy: [['sortBy', 1, 2]],
 };
 const FILTERS: readonly Macro[] = ['all', 'exists', 'exists_one', 'filter'];
+
+/** `cel.bind(name, value, result)`. */
+function binding([variable, range, result, ...more]: readonly Node[], at: number): Node | undefined {
+  if (variable === undefined || range === undefined || result === undefined || more.length > 0) return undefined;
+  if (variable.kind !== 'name')
+    throw new SyntaxProblem(variable.at, 'cel.bind() variable names must be simple identifiers', true);
+  return { kind: 'fold', at, macro: 'bind', range, names: [variable.name], filter: undefined, result };
+}
 
 function macroOf(name: string, range: Node, args: readonly Node[], at: number): Node | undefined {
   const form = Object.hasOwn(MACROS, name) ? MACROS[name]?.find(([, , count]) => count === args.length) : undefined;

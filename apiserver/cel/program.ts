@@ -19,8 +19,8 @@ export interface Program {
   readonly uses: ReadonlySet<string>;
   /** Errors: EvaluationError, CostExceeded. `spent` is called with the cost, also after a failure. */
   run(variables: Readonly<Record<string, Value | undefined>>, budget?: Budget): Value;
-  /** Returns the highest possible cost for data of this type. */
-  estimate(declared: Type): number;
+  /** Returns the highest possible cost for data of this type. See `CostModel`. */
+  estimate(declared: Type, variable?: string): number;
 }
 
 /** The cost that several expressions may have together. */
@@ -46,6 +46,7 @@ export function compileExpression(source: string, environment: Environment): Pro
   const { root, checked } = analyze(source, environment);
   if (checked.problems.length > 0) throw new ExpressionError(problemsText(source, checked.problems));
   const run = prepared(root, checked);
+  const isLegacy = environment.serves?.({ until: '1.37' }) ?? false;
   return {
     source,
     type: checked.type,
@@ -60,7 +61,7 @@ export function compileExpression(source: string, environment: Environment): Pro
         budget?.spend(frame.cost);
       }
     },
-    estimate: (declared) => estimate(root, checked, declared),
+    estimate: (declared, variable) => estimate(root, checked, { declared, variable, isLegacy }),
   };
 }
 
@@ -76,8 +77,12 @@ function prepared(root: Node, checked: Checked): Run {
 
 function analyze(source: string, environment: Environment): { readonly root: Node; readonly checked: Checked } {
   try {
-    const root = parse(source);
-    return { root, checked: check(root, environment) };
+    const { hasBindings = false, serves } = environment;
+    const isStored = environment.isStored?.(source) ?? false;
+    const root = parse(source, { hasBindings, hasQuotedNames: isStored || (serves?.({ since: '1.37' }) ?? true) });
+    if (!isStored) return { root, checked: check(root, environment, 'new') };
+    const checked = check(root, environment, 'stored');
+    return { root, checked: checked.problems.length === 0 ? checked : check(root, environment, 'lenient') };
   } catch (error) {
     if (error instanceof SyntaxProblem) throw new ExpressionError(problemsText(source, [error.problem]));
     throw error;

@@ -1,3 +1,4 @@
+import type { Json } from '../scheme/json.ts';
 import { isAmong } from '../scheme/lists.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { CEL_LIMITS } from './limits.ts';
@@ -50,7 +51,48 @@ function named(type: Type, name: string): Type {
   return { ...type, name, fields: new Map(fields) };
 }
 
+/**
+ * Returns why data does not fit the type of its schema, as it may not after the schema has changed. Source: apiserver
+ * pkg/cel/common/valuesunstructured.go.
+ */
+export function mismatchOf(json: Json, { kind, isNullable }: Type): string | undefined {
+  if (json === null) return isNullable ? undefined : 'got null for schema with nullable=false';
+  const found = goJsonType(json);
+  const unless = (fits: boolean, wanted: string) => (fits ? undefined : `expected ${wanted}, got ${found}`);
+  switch (kind) {
+    case 'dyn':
+      return found === 'string' || found === 'int64'
+        ? undefined
+        : 'expected XIntOrString value to be either a string or integer';
+    case 'object':
+    case 'map':
+      return found.startsWith('map') ? undefined : 'expected a map for the provided schema with type=object';
+    case 'list':
+      return Array.isArray(json) ? undefined : 'expected an array for the provided schema with type=array';
+    case 'bool':
+      return unless(found === 'bool', 'bool');
+    case 'int':
+      return unless(found === 'int64', 'int');
+    case 'double':
+      return unless(found === 'int64' || found === 'float64', 'float');
+    default:
+      return unless(found === 'string', 'string');
+  }
+}
+
+function goJsonType(json: Json): string {
+  if (typeof json === 'string') return 'string';
+  if (typeof json === 'boolean') return 'bool';
+  if (typeof json === 'object') return Array.isArray(json) ? '[]interface {}' : 'map[string]interface {}';
+  return typeof json === 'bigint' || Number.isInteger(json) ? 'int64' : 'float64';
+}
+
 function shapeOf(schema: Schema, isResource = false): Type | undefined {
+  const type = nonNullShapeOf(schema, isResource);
+  return type !== undefined && schema.nullable ? { ...type, isNullable: true } : type;
+}
+
+function nonNullShapeOf(schema: Schema, isResource: boolean): Type | undefined {
   if (isIntOrString(schema)) return { ...DYN, minBytes: 1, maxSize: textSize(schema) };
   // A recursive schema is infinite.
   if (schema.lazy !== undefined) return DYN;
@@ -108,9 +150,10 @@ function objectType({ properties = {}, required = [] }: Schema): Type {
   for (const [name, schema] of Object.entries(properties)) {
     const type = shapeOf(schema, schema.embeddedResource === true);
     const key = escapedName(name);
-    if (type === undefined || key === undefined) continue;
-    fields.set(key, { name, type });
-    if (isAmong(required, name) && schema.default === undefined) minBytes += name.length + (type.minBytes ?? 0) + 4;
+    if (type === undefined) continue;
+    if (key !== undefined) fields.set(key, { name, type });
+    if (isAmong(required, name) && schema.default === undefined)
+      minBytes += Buffer.byteLength(name) + (type.minBytes ?? 0) + 4;
   }
   return { kind: 'object', fields, minBytes };
 }
@@ -121,13 +164,17 @@ const MAX_NAME_CHARS = 253;
 
 /** Names are limited by their validation, or by the schema. Source: apiextensions-apiserver WithTypeAndObjectMeta (1.37). */
 function withResourceFields(schema: Schema): Schema {
-  const nameOf = (field: string): Schema => {
-    const { maxLength = MAX_NAME_CHARS } = schema.properties?.['metadata']?.properties?.[field] ?? {};
-    return { ...TEXT, maxLength: Math.min(maxLength, MAX_NAME_CHARS) };
-  };
+  const { apiVersion, kind, metadata: declared } = schema.properties ?? {};
+  const names = declared?.properties ?? {};
+  // A schema that declares all of them also shows its other fields of metadata.
+  if ([apiVersion, kind, names['name'], names['generateName']].every((one) => one?.type === 'string')) return schema;
+  const nameOf = (field: string, most: number): Schema => ({
+    ...TEXT,
+    maxLength: Math.min(names[field]?.maxLength ?? most, most),
+  });
   const metadata: Schema = {
     type: 'object',
-    properties: { name: nameOf('name'), generateName: nameOf('generateName') },
+    properties: { name: nameOf('name', MAX_NAME_CHARS), generateName: nameOf('generateName', MAX_NAME_CHARS - 1) },
   };
   return { ...schema, type: 'object', properties: { ...schema.properties, apiVersion: TEXT, kind: TEXT, metadata } };
 }

@@ -52,7 +52,7 @@ export interface Entry {
   readonly optional: boolean;
 }
 
-/** A macro over the elements of a list or map, or over an optional value. */
+/** A macro over the elements of a list or map, over an optional value, or that names a value. */
 export type Macro =
   | 'all'
   | 'exists'
@@ -64,4 +64,18 @@ export type Macro =
   | 'transformMapEntry'
   | 'optMap'
   | 'optFlatMap'
-  | 'sortBy';
+  | 'sortBy'
+  | 'bind';
+
+/** Reports whether a node is `a[b]` or `a[?b]`. */
+export const isIndex = (node: Node): boolean => node.kind === 'call' && (node.name === '_[_]' || node.name === '_[?_]');
+
+/** Returns the node at which a chain of fields and indexes starts. */
+export function rootOf(node: Node): Node {
+  if (node.kind === 'select') return rootOf(node.operand);
+  return node.kind === 'call' && isIndex(node) && node.args[0] !== undefined ? rootOf(node.args[0]) : node;
+}
+
+/** Reports whether a node is `a ? b : c`, or a macro that cel-go expands to that. */
+export const isConditional = (node: Node): boolean =>
+  (node.kind === 'call' && node.name === '_?_:_') || (node.kind === 'fold' && node.macro.startsWith('opt'));

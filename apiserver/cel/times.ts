@@ -1,10 +1,15 @@
 import { parseGoDuration } from '../../base/go-duration.ts';
+import { readMoment } from '../scheme/moment.ts';
+import { countWork } from '../scheme/work.ts';
 
 /** Nanoseconds since 1970. */
 export class Timestamp {
   readonly nanos: bigint;
-  constructor(nanos: bigint) {
+  /** The offset with which it was written, and is formatted. */
+  readonly offsetMinutes: number;
+  constructor(nanos: bigint, offsetMinutes = 0) {
     this.nanos = nanos;
+    this.offsetMinutes = offsetMinutes;
   }
 }
 
@@ -15,7 +20,7 @@ export class Duration {
   }
 }
 
-const SECOND = 1_000_000_000n;
+export const SECOND = 1_000_000_000n;
 
 /** Parses a Go duration such as `1h30m` or `-1.5s`. Returns undefined if it is invalid. */
 export function parseDuration(text: string): Duration | undefined {
@@ -25,31 +30,29 @@ export function parseDuration(text: string): Duration | undefined {
 
 /** Parses an RFC 3339 time. Returns undefined if it is invalid. */
 export function parseTimestamp(text: string): Timestamp | undefined {
-  const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9})\d*)?(Z|[+-]\d\d:\d\d)$/i.exec(text);
-  if (match === null) return undefined;
-  const [, moment = '', fraction = '', zone = ''] = match;
-  const ms = Date.parse(`${moment}${zone}`);
-  if (Number.isNaN(ms) || !isDay(moment)) return undefined;
-  const nanos = BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0') || '0');
-  return isMoment(nanos) ? new Timestamp(nanos) : undefined;
+  countWork(text.length);
+  const moment = readMoment(text, { isMicro: false });
+  if ('fault' in moment) return undefined;
+  const [, fraction = ''] = /[.,](\d{1,9})/.exec(text) ?? [];
+  const [, sign, hours = 0, minutes = 0] = /([+-])(\d\d):(\d\d)$/.exec(text) ?? [];
+  const nanos = BigInt(Date.parse(moment.text)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'));
+  const offset = (sign === '-' ? -1 : 1) * (60 * Number(hours) + Number(minutes));
+  return isMoment(nanos) ? new Timestamp(nanos, offset) : undefined;
 }
 
-const FIRST = BigInt(Date.parse('0001-01-01T00:00:00Z')) * 1_000_000n;
-const LAST = BigInt(Date.parse('9999-12-31T23:59:59Z')) * 1_000_000n + SECOND - 1n;
+export const FIRST_NANOS = BigInt(Date.parse('0001-01-01T00:00:00Z')) * 1_000_000n;
+const LAST_NANOS = BigInt(Date.parse('9999-12-31T23:59:59Z')) * 1_000_000n + SECOND - 1n;
 /** Reports whether a time is in the range of timestamps, the years 1 to 9999. */
-export const isMoment = (nanos: bigint): boolean => nanos >= FIRST && nanos <= LAST;
+export const isMoment = (nanos: bigint): boolean => nanos >= FIRST_NANOS && nanos <= LAST_NANOS;
 
-/** Rejects impossible days, because JavaScript rolls February 30 over into March. */
-const isDay = (moment: string): boolean => {
-  const day = Date.parse(`${moment.slice(0, 10)}T00:00:00Z`);
-  return !Number.isNaN(day) && new Date(day).toISOString().startsWith(moment.slice(0, 10));
-};
-
-export function timestampText({ nanos }: Timestamp): string {
+export function timestampText({ nanos, offsetMinutes }: Timestamp): string {
   const ms = Number(nanos / 1_000_000n) - (nanos % 1_000_000n < 0n ? 1 : 0);
   const rest = ((nanos % SECOND) + SECOND) % SECOND;
   const fraction = rest === 0n ? '' : `.${String(rest).padStart(9, '0').replace(/0+$/, '')}`;
-  return `${new Date(ms).toISOString().slice(0, 19)}${fraction}Z`;
+  const size = Math.abs(offsetMinutes);
+  const offset = [Math.floor(size / 60), size % 60].map((part) => String(part).padStart(2, '0')).join(':');
+  const zone = size === 0 ? 'Z' : (offsetMinutes < 0 ? '-' : '+') + offset;
+  return new Date(ms + 60_000 * offsetMinutes).toISOString().slice(0, 19) + fraction + zone;
 }
 
 export function durationText({ nanos }: Duration): string {

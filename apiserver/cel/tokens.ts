@@ -2,7 +2,7 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import type { Problem } from './errors.ts';
 
 export interface Token {
-  readonly kind: 'name' | 'int' | 'uint' | 'double' | 'string' | 'bytes' | 'symbol' | 'end';
+  readonly kind: 'name' | 'quoted' | 'int' | 'uint' | 'double' | 'string' | 'bytes' | 'symbol' | 'end';
   readonly at: number;
   /** The token's source text. */
   readonly text: string;
@@ -21,12 +21,13 @@ export class SyntaxProblem extends Error {
 
 const SPACE = /(?:[ \t\r\n\f]+|\/\/[^\n]*)+/y;
 const NAME = /[_a-zA-Z][_a-zA-Z0-9]*/y;
+const QUOTED_NAME = /`[A-Za-z0-9_.\-/ ]+`/y;
 const NUMBER = /0x[0-9a-fA-F]+u?|(?:\d+\.\d+(?:[eE][+-]?\d+)?|\d+[eE][+-]?\d+|\.\d+(?:[eE][+-]?\d+)?)|\d+u?/iy;
 const STRING = /([rR]?[bB]?|[bB][rR])("""|'''|"|')/y;
 const SYMBOL = /&&|\|\||==|!=|<=|>=|[-+*/%<>!?:.,()[\]{}]/y;
 
 /** Splits an expression into tokens. Errors: SyntaxProblem. */
-export function tokensOf(source: string): readonly Token[] {
+export function tokensOf(source: string, { hasQuotedNames = true } = {}): readonly Token[] {
   const tokens: Token[] = [];
   let at = 0;
   const take = (form: RegExp): RegExpExecArray | null => {
@@ -50,8 +51,13 @@ export function tokensOf(source: string): readonly Token[] {
     const word = take(NAME);
     const symbol = take(SYMBOL);
     const isNumber = number !== null && !(number[0].startsWith('.') && isAfterValue(tokens.at(-1)));
-    if (source[at] === '`' && /^`[A-Za-z0-9_.\-/ ]+`/.test(source.slice(at)))
-      throw new SyntaxProblem(at, "unsupported syntax: '`'", true);
+    const quoted = take(QUOTED_NAME);
+    if (quoted !== null) {
+      if (!hasQuotedNames) throw new SyntaxProblem(at, "unsupported syntax: '`'", true);
+      tokens.push({ kind: 'quoted', at, text: quoted[0] });
+      at += quoted[0].length;
+      continue;
+    }
     const token = isNumber
       ? numberOf(number[0], at)
       : word !== null

@@ -1,7 +1,9 @@
+import { durationNanos } from '../scheme/formats.ts';
 import { type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { countWork } from '../scheme/work.ts';
 import { EvaluationError } from './errors.ts';
-import { Duration, parseDuration, parseTimestamp, Timestamp } from './times.ts';
+import { mismatchOf } from './schema-types.ts';
+import { Duration, parseTimestamp, Timestamp } from './times.ts';
 import { DYN, fieldOf, type Type } from './types.ts';
 
 /**
@@ -57,13 +59,13 @@ export interface Opaque {
 export class List {
   readonly #items: readonly unknown[];
   readonly #convert: ((item: unknown) => Value) | undefined;
-  /** A list of an object that is compared without regard to order. */
+  /** The declared type, for a list in an object. */
   readonly type: Type | undefined;
 
   constructor(items: readonly unknown[], convert?: (item: unknown) => Value, type?: Type) {
     this.#items = items;
     this.#convert = convert;
-    this.type = type?.listType === undefined ? undefined : type;
+    this.type = type;
   }
 
   get size(): number {
@@ -75,7 +77,7 @@ export class List {
     return this.#convert === undefined ? (item as Value) : this.#convert(item);
   }
 
-  /** Reports whether an item passes the test. The search is not counted, because a constant list is free to search. */
+  /** Reports whether an item passes the test. The cost of `in` covers the search. */
   some(test: (item: Value) => boolean): boolean {
     return this.#items.some((_, index) => test(this.at(index)));
   }
@@ -108,7 +110,7 @@ export class Table implements Dictionary {
     return this.#entries.size;
   }
   get(key: Value): Value | undefined {
-    return this.#entries.get(keyId(key))?.[1];
+    return isKey(key) ? this.#entries.get(keyId(key))?.[1] : undefined;
   }
   keys(): readonly Value[] {
     countWork(this.size);
@@ -148,6 +150,9 @@ export class LazyMap implements Dictionary {
   }
 }
 
+/** Reports whether a value can be the key of a map. */
+export const isKey = (value: Value): boolean => typeof value !== 'object' || value instanceof Uint;
+
 /** Numbers that are equal are one key, whatever their types. */
 export function keyId(key: Value): string {
   if (typeof key === 'string') return `s${key}`;
@@ -161,25 +166,27 @@ export function keyId(key: Value): string {
 /** An API object, viewed through its type. */
 export class Data implements Dictionary {
   readonly json: JsonObject;
-  readonly #type: Type;
+  readonly type: Type;
 
   constructor(json: JsonObject, type: Type) {
     this.json = json;
-    this.#type = type;
+    this.type = type;
   }
   get size(): number {
-    return this.keys().length;
+    return keysOf(this.json).length;
   }
   get(key: Value): Value | undefined {
     if (typeof key !== 'string') return undefined;
-    const field = fieldOf(this.#type, key);
-    if (this.#type.fields !== undefined && field === undefined) return undefined;
+    const field = fieldOf(this.type, key);
+    if (this.type.fields !== undefined && field === undefined) return undefined;
     const name = field?.name ?? key;
     const found = Object.hasOwn(this.json, name) ? this.json[name] : undefined;
-    return found === undefined ? undefined : valueFrom(found, field?.type ?? this.#type.value ?? DYN);
+    // A field that is null counts as absent, but an entry of a map does not.
+    if (found === undefined || (found === null && field !== undefined)) return undefined;
+    return valueFrom(found, field?.type ?? this.type.value ?? DYN);
   }
   keys(): readonly string[] {
-    const { fields } = this.#type;
+    const { fields } = this.type;
     if (fields === undefined) return keysOf(this.json);
     countWork(2 * fields.size);
     return [...fields].flatMap(([key, { name }]) => (ownOf(this.json, name) === undefined ? [] : [key]));
@@ -204,8 +211,10 @@ export function forgetKeys(): void {
   listedKeys.clear();
 }
 
-/** Converts a part of an object to a value. Data that does not fit its type is converted by its JSON type. */
+/** Converts a part of an object to a value. Errors: EvaluationError if it does not fit a schema's type. */
 export function valueFrom(json: Json, type: Type): Value {
+  const mismatch = type.minBytes === undefined ? undefined : mismatchOf(json, type);
+  if (mismatch !== undefined) throw new EvaluationError(`invalid data, ${mismatch}`);
   if (json === null || typeof json === 'boolean') return json;
   if (typeof json === 'number' || typeof json === 'bigint') {
     if (type.kind === 'double') return Number(json);
@@ -222,14 +231,22 @@ export function valueFrom(json: Json, type: Type): Value {
 function textValue(text: string, type: Type): Value {
   switch (type.kind) {
     case 'timestamp':
-      return parseTimestamp(text.length === 10 ? `${text}T00:00:00Z` : text) ?? text;
+      return (
+        parseTimestamp(text.length === 10 ? `${text}T00:00:00Z` : text) ??
+        unreadable(`date-time formatted string ${text}`)
+      );
     case 'duration':
-      return parseDuration(text) ?? text;
+      countWork(2 * text.length);
+      return new Duration(durationNanos(text) ?? unreadable(`duration ${text}: unable to parse ${text} as duration`));
     case 'bytes':
       return new Uint8Array(Buffer.from(text, 'base64'));
     default:
       return text;
   }
+}
+
+function unreadable(what: string): never {
+  throw new EvaluationError(`Invalid ${what}`);
 }
 
 /** Returns the length in code points. */
@@ -279,4 +296,10 @@ export function typeNameOf(value: Value): string {
   if (value instanceof TypeValue) return 'type';
   if (isDictionary(value)) return 'map';
   return (value as Opaque).typeName;
+}
+
+/** Returns the name of cel-go's type for a scalar, such as `types.Int`, which some messages show. */
+export function goTypeOf(value: Value): string {
+  const name = typeNameOf(value).replace(/^.*\.|_type$/g, '');
+  return `types.${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 }

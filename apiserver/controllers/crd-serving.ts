@@ -9,8 +9,10 @@ import { acceptedNames } from '../crd/names.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { writeJson } from '../scheme/exact-json.ts';
+import { isAvailable } from '../scheme/features.ts';
 import type { Json } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
+import { wordingOf } from '../scheme/value-rules.ts';
 
 interface Served {
   /** The CRD from which the definitions were derived. */
@@ -31,6 +33,7 @@ interface Served {
  */
 export function crdServing(services: ControllerServices, objects: ClusterObjects | undefined): Controller {
   const served = new Map<string, Served>();
+  const wording = wordingOf((availability) => isAvailable(services.features, availability));
   return {
     name: 'crd-serving',
     async start() {
@@ -63,6 +66,7 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
       ]);
       const converter = before?.conversion === conversion ? before.converter : webhookConverter(crd, objects);
       const definitions = definitionsOf(crd, converter, before && unchangedSchemas(crd, before))
+        .map((definition) => ({ ...definition, wording }))
         .filter(isFree)
         .filter(({ version }) => objects !== undefined || converter === undefined || mayBeStored(crd, version));
       served.set(name, { crd, definitions, conversion, converter });

@@ -1,4 +1,5 @@
 import type { JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
+import { serves } from '../api/gates/serving.ts';
 import { type FieldError, fieldInvalid } from '../errors.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { embeddedErrors, undecodableEmbedded } from '../scheme/embedded.ts';
@@ -8,7 +9,7 @@ import { pruneValue } from '../scheme/prune.ts';
 import type { Schema } from '../scheme/schema.ts';
 import type { Steps } from '../scheme/steps.ts';
 import { valueErrors } from '../scheme/validate.ts';
-import { below, NO_FIELD } from '../scheme/value-rules.ts';
+import { below, NO_FIELD, wordingOf } from '../scheme/value-rules.ts';
 import { evaluateRules } from './rule-evaluation.ts';
 import { ruleTree } from './rule-tree.ts';
 import { schemaOf } from './schema-of.ts';
@@ -82,10 +83,10 @@ function* contentErrors(found: Default): Steps<readonly FieldError[]> {
   const metadata = metadataErrors(found);
   if (metadata.length > 0) return metadata;
   yield;
-  const errors = valueErrors(value, withoutIntOrString(schema));
+  const errors = valueErrors(value, withoutIntOrString(schema), undefined, wordingOf(serves));
   if (errors.length > 0) return errors.map((error) => below(path, error));
   yield;
-  const tree = hasRules(props) ? yield* ruleTree(props, schema.embeddedResource === true) : undefined;
+  const tree = hasRules(props) ? yield* ruleTree(props, { isResource: schema.embeddedResource === true }) : undefined;
   if (tree === undefined) return [];
   // A default must pass both as an unchanged value and as a new one.
   const onUpdate = yield* evaluateRules(tree, value, { old: value, ratchets: false });

@@ -56,10 +56,10 @@ function ignoringStatus(props: JSONSchemaProps | undefined): Strategy {
 
 /** The CEL rules are compiled when the first object is written. */
 function rulesOf(props: JSONSchemaProps | undefined): NonNullable<Strategy['rules']> {
-  const compiled = once(() => ruleTree(props, true));
-  return function* (object, old) {
+  const compiled = once(() => ruleTree(props));
+  return function* (object, old, warn) {
     const tree = yield* compiled();
-    return tree === undefined ? [] : yield* evaluateRules(tree, object, { old });
+    return tree === undefined ? [] : yield* evaluateRules(tree, object, { old, warn });
   };
 }
 

@@ -1,8 +1,10 @@
 import type { JSONSchemaProps, ValidationRule } from '../api/apiextensions/crd-schema.ts';
+import { WRITTEN } from '../api/gates/written.ts';
 import { CEL_LIMITS } from '../cel/limits.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { Steps } from '../scheme/steps.ts';
+import { isStoredExpression } from '../scheme/stored-expressions.ts';
 import { findField } from './field-path.ts';
 import { type Rule, type RuleNode, ruleTree } from './rule-tree.ts';
 import { hasRules } from './schema-tree.ts';
@@ -53,12 +55,13 @@ interface RuleChecks {
 /** Compiles every rule, and rejects those that may cost too much. */
 export function* ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleChecks): Steps<readonly FieldError[]> {
   if (!hasRules(schema)) return [];
-  const untyped = untypedRules(schema, path);
-  if (untyped.length > 0) return untyped;
+  const untyped = untypedRules(schema, path).filter(
+    ({ field }) => !checks.broken.has(field.slice(0, -WORD.length - 1)),
+  );
   yield;
-  const tree = yield* ruleTree(schema, true);
-  if (tree === undefined) return [];
-  const total: Total = { ...checks, cost: 0, expensive: [], errors: [] };
+  const tree = yield* ruleTree(schema, { origin: WRITTEN });
+  if (tree === undefined) return untyped;
+  const total: Total = { ...checks, cost: 0, expensive: [], errors: untyped };
   yield* visit(tree, path, 1, undefined, total);
   if (total.cost <= CEL_LIMITS.schemaEstimate) return total.errors;
   const byCost = [...total.expensive].sort((a, b) => b.cost - a.cost).slice(0, 4);
@@ -74,17 +77,22 @@ export function* ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleC
 /** Rules need a value whose type is known. */
 function untypedRules(schema: JSONSchemaProps, path: string): readonly FieldError[] {
   const { properties = {}, items, additionalProperties: values } = schema;
-  const isUntyped = (schema.type ?? '') === '' && schema['x-kubernetes-int-or-string'] !== true;
   const why = 'failed to construct type information for x-kubernetes-validations rules';
   const message = `Internal error: internal error: ${why}: unable to convert structural schema to CEL declarations`;
   return [
-    ...(isUntyped && (schema[WORD] ?? []).length > 0
+    ...(isUntyped(schema) && schema[WORD]?.some(({ rule }) => !isStoredExpression(rule))
       ? [{ type: 'InternalError' as const, field: `${path}.${WORD}`, message }]
       : []),
     ...Object.entries(properties).flatMap(([name, child]) => untypedRules(child, `${path}.properties[${name}]`)),
     ...(items === undefined || Array.isArray(items) ? [] : untypedRules(items, `${path}.items`)),
     ...(typeof values === 'object' ? untypedRules(values, `${path}.additionalProperties`) : []),
   ];
+}
+
+function isUntyped(schema: JSONSchemaProps): boolean {
+  if (schema['x-kubernetes-int-or-string']) return false;
+  const inner = schema.type === 'array' ? schema.items : schema.type === 'object' && schema.additionalProperties;
+  return !schema.type || (typeof inner === 'object' && !Array.isArray(inner) && isUntyped(inner));
 }
 
 interface Total extends RuleChecks {
@@ -105,7 +113,8 @@ function* visit(
   total: Total,
 ): Steps<void> {
   const { schema, type } = node;
-  const inside = (most: number | undefined) => (times === undefined || most === undefined ? undefined : times * most);
+  const inside = (most: number | undefined) =>
+    times === undefined || most === undefined ? undefined : times * Math.max(0, most);
   if (node.values !== undefined)
     yield* visit(node.values, `${path}.additionalProperties`, inside(schema.maxProperties), loose, total);
   for (const [name, child] of node.properties) yield* visit(child, `${path}.properties[${name}]`, times, loose, total);

@@ -1,13 +1,13 @@
 import type { ValidationRule } from '../api/apiextensions/crd-schema.ts';
 import { CostExceeded, EvaluationError } from '../cel/errors.ts';
 import { CEL_LIMITS } from '../cel/limits.ts';
-import { Budget, type Program } from '../cel/program.ts';
+import { Budget } from '../cel/program.ts';
 import { Optional, type Value, valueFrom } from '../cel/values.ts';
-import { type FieldError, type FieldErrorType, fieldInvalid, STATUS_LIMITS } from '../errors.ts';
-import { sameJson } from '../patch/json-patch.ts';
+import { type FieldError, type FieldErrorType, fieldInvalid, goQuoted, STATUS_LIMITS } from '../errors.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, ownOf } from '../scheme/json.ts';
 import type { Steps } from '../scheme/steps.ts';
+import { isUnchanged, oldItems } from '../scheme/validate.ts';
 import type { Rule, RuleNode } from './rule-tree.ts';
 
 /**
@@ -18,18 +18,38 @@ import type { Rule, RuleNode } from './rule-tree.ts';
 export function* evaluateRules(
   tree: RuleNode,
   object: Json,
-  { old, ratchets = true }: { readonly old?: Json | undefined; readonly ratchets?: boolean } = {},
+  { old, ratchets = true, warn }: Options = {},
 ): Steps<readonly FieldError[]> {
-  const run: Evaluation = { budget: new Budget(CEL_LIMITS.objectCost), errors: [], over: false, ratchets };
+  const run: Evaluation = {
+    budget: new Budget(CEL_LIMITS.objectCost),
+    errors: [],
+    over: false,
+    ratchets,
+    warn,
+    warnings: 0,
+  };
   yield* visit(
     tree,
-    { value: object, old, path: '', unchanged: once(() => old !== undefined && sameJson(object, old)) },
+    {
+      value: object,
+      old,
+      path: '',
+      unchanged: once(() => old !== undefined && isUnchanged({ value: object, schema: tree.schema, old })),
+    },
     run,
   );
   return run.errors;
 }
 
-interface Evaluation {
+interface Options {
+  readonly old?: Json | undefined;
+  readonly ratchets?: boolean;
+  /** Called for each failure that is tolerated because the value has not changed. */
+  readonly warn?: ((text: string) => void) | undefined;
+}
+
+interface Evaluation extends Pick<Options, 'warn'> {
+  warnings: number;
   readonly budget: Budget;
   readonly errors: FieldError[];
   readonly ratchets: boolean;
@@ -62,11 +82,16 @@ function* visit(node: RuleNode, place: Place, run: Evaluation): Steps<void> {
     yield;
   }
   const below = (child: RuleNode, next: Json, before: Json | undefined, at: string): Steps<void> => {
-    const unchanged = before === undefined ? place.unchanged : once(() => sameJson(next, before));
-    return visit(child, { value: next, old: before, path: at, unchanged }, run);
+    // The old object was converted to the request's version, so these two always seem unchanged.
+    const isType = at === 'apiVersion' || at === 'kind';
+    const unchanged =
+      before === undefined
+        ? place.unchanged
+        : once(() => !isType && isUnchanged({ value: next, schema: child.schema, old: before }));
+    return visit(child, { value: next, old: before ?? undefined, path: at, unchanged }, run);
   };
   if (isArray(value) && node.items !== undefined) {
-    const known = correlated(node, old);
+    const known = oldItems(node.schema, old);
     for (const [i, item] of value.entries()) yield* below(node.items, item, known(item), `${path}[${i}]`);
   }
   if (!isObject(value)) return;
@@ -86,16 +111,6 @@ function once(compute: () => boolean): () => boolean {
   return () => (known ??= compute());
 }
 
-/** Finds the old item that belongs to an item: only lists of type `map` have keys for it. */
-function correlated({ schema }: RuleNode, old: Json | undefined): (item: Json) => Json | undefined {
-  const { listType, listMapKeys = [] } = schema;
-  if (listType !== 'map' || !isArray(old)) return () => undefined;
-  const keyOf = (item: Json): string =>
-    writeJson(listMapKeys.map((key) => (isObject(item) ? (item[key] ?? null) : null)));
-  const byKey = new Map(old.map((item) => [keyOf(item), item]));
-  return (item) => byKey.get(keyOf(item));
-}
-
 function evaluate(rule: Rule, node: RuleNode, place: Place, run: Evaluation): FieldError | undefined {
   const { source, program, problem } = rule;
   const { type = '' } = node.schema;
@@ -109,17 +124,19 @@ function evaluate(rule: Rule, node: RuleNode, place: Place, run: Evaluation): Fi
   const usesOld = program.uses.has('oldSelf');
   const optional = source.optionalOldSelf === true;
   if (usesOld && place.old === undefined && !optional) return undefined;
-  const variables = variablesOf(node, place, optional);
   const text = shownRule(source);
-  const noFurther = 'validation failed due to running out of cost budget, no further validation rules will be run';
   try {
-    const result = program.run(variables, run.budget);
+    const result = program.run(variablesOf(node, place, optional), run.budget);
     if (run.budget.left < 0) {
       run.over = true;
-      return fail(noFurther);
+      return fail(`validation ${OUT_OF_BUDGET}`);
     }
     if (result === true) return undefined;
   } catch (error) {
+    if (run.budget.left < 0) {
+      run.over = true;
+      return fail(`validation ${OUT_OF_BUDGET}`);
+    }
     if (error instanceof CostExceeded) {
       run.over = true;
       return fail(
@@ -133,9 +150,17 @@ function evaluate(rule: Rule, node: RuleNode, place: Place, run: Evaluation): Fi
       );
     return fail(`${error.message} evaluating rule: ${text}`);
   }
-  if (run.ratchets && !usesOld && place.unchanged()) return undefined;
-  return failure(rule, place, messageOf(rule, variables, run));
+  const isTolerated = run.ratchets && !usesOld && place.unchanged();
+  if (isTolerated && run.warnings++ >= STATUS_LIMITS.maxCauses) return undefined;
+  const message = messageOf(rule, node, place, run);
+  const error = run.over ? fail(message) : failure(rule, node, place, message);
+  // Tolerating the end of the run would let the changed values go unchecked.
+  if (!isTolerated || run.over) return error;
+  run.warn?.(`${error.field}: ${error.message}`);
+  return undefined;
 }
+
+const OUT_OF_BUDGET = 'failed due to running out of cost budget, no further validation rules will be run';
 
 function variablesOf({ type }: RuleNode, { value, old }: Place, optional: boolean): Record<string, Value> {
   const self = valueFrom(value, type);
@@ -146,24 +171,27 @@ function variablesOf({ type }: RuleNode, { value, old }: Place, optional: boolea
 
 const shownRule = ({ message = '', rule }: ValidationRule): string => message.trim() || rule.trim();
 
-function messageOf({ source, message }: Rule, variables: Record<string, Value>, run: Evaluation): string {
-  const made = message === undefined ? undefined : madeMessage(message, variables, run);
-  return made ?? (source.message?.trim() || `failed rule: ${shownRule(source)}`);
-}
-
 /**
- * Evaluates a message expression. Returns undefined if it fails or yields an invalid message, so that the static
- * message is used.
+ * Returns the message of a failed rule. The static one replaces an expression that fails or yields an invalid text. An
+ * expression that costs too much ends the run.
  */
-function madeMessage(message: Program, variables: Record<string, Value>, run: Evaluation): string | undefined {
+function messageOf({ source, message }: Rule, node: RuleNode, place: Place, run: Evaluation): string {
+  const fixed = source.message?.trim() || `failed rule: ${shownRule(source)}`;
+  if (message === undefined) return fixed;
+  // As in Kubernetes, oldSelf is never optional here, and exists only if a rule of this schema uses it.
+  const old = node.usesOld ? place.old : undefined;
   try {
-    const text = message.run(variables, run.budget);
+    const text = message.run(variablesOf(node, { ...place, old }, false), run.budget);
+    run.over = run.budget.left < 0;
+    if (run.over) return `messageExpression evaluation ${OUT_OF_BUDGET}`;
     const trimmed = typeof text === 'string' ? text.trim() : '';
     const fits = trimmed !== '' && !trimmed.includes('\n') && Buffer.byteLength(trimmed) <= CEL_LIMITS.messageBytes;
-    return fits ? trimmed : undefined;
+    return fits ? trimmed : fixed;
   } catch (error) {
-    if (error instanceof EvaluationError || error instanceof CostExceeded) return undefined;
-    throw error;
+    if (error instanceof EvaluationError) return fixed;
+    if (!(error instanceof CostExceeded)) throw error;
+    run.over = true;
+    return `no further validation rules will be run due to call cost exceeds limit for messageExpression: ${goQuoted(message.source)}`;
   }
 }
 
@@ -173,11 +201,16 @@ const PREFIXES: Readonly<Record<string, string>> = {
   FieldValueDuplicate: 'Duplicate value',
 };
 
-function failure({ source, fieldPath }: Rule, { path, value }: Place, detail: string): FieldError {
+function failure(
+  { source, fieldPath }: Rule,
+  { schema }: RuleNode,
+  { path, value }: Place,
+  detail: string,
+): FieldError {
   const reason = source.reason || 'FieldValueInvalid';
   const field = [path, fieldPath ?? ''].filter(Boolean).join('.') || '<nil>';
   const type = (PREFIXES[reason] === undefined ? 'FieldValueInvalid' : reason) as FieldErrorType;
-  const shown = typeof value === 'object' ? '' : `: ${writeJson(value)}`;
+  const shown = schema.type === 'object' || schema.type === 'array' ? '' : `: ${writeJson(value)}`;
   if (type === 'FieldValueDuplicate') return { type, field, message: `Duplicate value${shown}` };
   if (type !== 'FieldValueInvalid') return { type, field, message: `${PREFIXES[type]}: ${detail}` };
   return { type, field, message: `Invalid value${shown}: ${detail}` };

@@ -1,4 +1,5 @@
 import type { JSONSchemaProps, ValidationRule } from '../api/apiextensions/crd-schema.ts';
+import { type Origin, STORED } from '../cel/environment.ts';
 import { ExpressionError } from '../cel/errors.ts';
 import { compileExpression, type Program } from '../cel/program.ts';
 import { asSelf, escapedName, typeOfSchema } from '../cel/schema-types.ts';
@@ -24,6 +25,8 @@ export interface RuleNode {
   readonly schema: Schema;
   readonly type: Type;
   readonly rules: readonly Rule[];
+  /** One of the rules uses oldSelf. */
+  readonly usesOld?: boolean;
   readonly properties: ReadonlyMap<string, RuleNode>;
   readonly items: RuleNode | undefined;
   readonly values: RuleNode | undefined;
@@ -32,17 +35,21 @@ export interface RuleNode {
 }
 
 /** Returns the rule tree, or undefined if there are no rules. `isResource` marks the schema of a whole object. */
-export function* ruleTree(props: JSONSchemaProps | undefined, isResource: boolean): Steps<RuleNode | undefined> {
+export function* ruleTree(
+  props: JSONSchemaProps | undefined,
+  { isResource = true, origin = STORED } = {},
+): Steps<RuleNode | undefined> {
   if (props === undefined) return undefined;
   const schema = schemaOf(props);
   yield;
-  return yield* treeOf(props, schema, typeOfSchema(schema, isResource));
+  return yield* treeOf(props, schema, typeOfSchema(schema, isResource), origin);
 }
 
 function* treeOf(
   props: JSONSchemaProps | undefined,
   schema: Schema,
   type: Type | undefined,
+  origin: Origin,
 ): Steps<RuleNode | undefined> {
   // Expressions cannot see this value, so its rules are not run.
   if (props === undefined || type === undefined) return undefined;
@@ -53,23 +60,24 @@ function* treeOf(
     const key = escapedName(name);
     const childType =
       key === undefined ? typeOfSchema(childSchema, childSchema.embeddedResource) : type.fields?.get(key)?.type;
-    const node = yield* treeOf(child, childSchema, childType);
+    const node = yield* treeOf(child, childSchema, childType, origin);
     if (node !== undefined) properties.set(name, node);
   }
   const item = Array.isArray(props.items) ? undefined : props.items;
-  const items = (yield* treeOf(item, schema.items ?? {}, type.element)) ?? strayItems(item, schema, type);
+  const items = (yield* treeOf(item, schema.items ?? {}, type.element, origin)) ?? strayItems(item, schema, type);
   const values = typeof props.additionalProperties === 'object' ? props.additionalProperties : undefined;
   const { additionalProperties: valueSchema } = schema;
-  const below = typeof valueSchema === 'object' ? yield* treeOf(values, valueSchema, type.value) : undefined;
+  const below = typeof valueSchema === 'object' ? yield* treeOf(values, valueSchema, type.value, origin) : undefined;
   const sources = props['x-kubernetes-validations'] ?? [];
   const self = sources.length === 0 ? type : asSelf(type);
   const rules: Rule[] = [];
   for (const source of sources) {
     yield;
-    rules.push(compileRule(source, props, self));
+    rules.push(compileRule(source, props, self, origin));
   }
   if (rules.length + properties.size === 0 && items === undefined && below === undefined) return undefined;
-  return { schema, type, rules, properties, items, values: below };
+  const usesOld = rules.some(({ program }) => program?.uses.has('oldSelf'));
+  return { schema, type, rules, usesOld, properties, items, values: below };
 }
 
 /** The rules of `items` in a schema that is no list have no type. Only a value from an earlier schema reaches them. */
@@ -86,9 +94,9 @@ function strayItems(item: JSONSchemaProps | undefined, schema: Schema, type: Typ
   };
 }
 
-function compileRule(source: ValidationRule, props: JSONSchemaProps, type: Type): Rule {
+function compileRule(source: ValidationRule, props: JSONSchemaProps, type: Type, origin: Origin): Rule {
   const oldSelf = source.optionalOldSelf ? optionalOf(type) : type;
-  const environment = { variables: { self: type, oldSelf } };
+  const environment = { ...origin, variables: { self: type, oldSelf } };
   const fieldPath = findField(props, source.fieldPath ?? '', { allowsBrackets: true }).path || undefined;
   const rule = compiled(source.rule, environment, 'bool', '', 'cel expression must evaluate to a bool');
   const { messageExpression: expression = '' } = source;

@@ -1,4 +1,5 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionSpec } from '../api/apiextensions/crd-schema.ts';
+import { serves } from '../api/gates/serving.ts';
 import type { CustomResourceDefinitionRules } from '../api/services.ts';
 import { goQuoted } from '../errors.ts';
 import { formatOf } from '../scheme/formats.ts';
@@ -30,18 +31,23 @@ export const crdStrategy: CustomResourceDefinitionRules = {
   rules: validateCrd,
   validateStatus: validateCrdStatus,
   warnings: (crd, old) => {
-    const known = old === undefined ? new Set() : unrecognizedFormats(old.spec);
-    const added = [...unrecognizedFormats(crd.spec)].filter((format) => !known.has(format));
-    return added.map((format) => `unrecognized format ${goQuoted(format)}`);
+    const known = old === undefined ? new Set() : warningsOf(old.spec);
+    return [...warningsOf(crd.spec)].filter((warning) => !known.has(warning));
   },
   beginDeletion: markTerminating,
 };
 
-/** Returns the formats that are not checked, because they are unknown or do not apply to their schema's type. */
-function unrecognizedFormats(spec: CustomResourceDefinitionSpec): ReadonlySet<string> {
+/** Warns of formats that are not checked, because they are unknown or do not fit the type, and of sets of non-scalars. */
+function warningsOf(spec: CustomResourceDefinitionSpec): ReadonlySet<string> {
   const found = new Set<string>();
-  specHas(spec, ({ type, format }) => {
-    if (format && formatOf({ type: type || 'string', format } as Schema) === '') found.add(format);
+  specHas(spec, ({ type, format, items, 'x-kubernetes-list-type': listType }) => {
+    if (format && formatOf({ type: type || 'string', format } as Schema) === '')
+      found.add(`unrecognized format ${goQuoted(format)}`);
+    const itemType = listType === 'set' && !Array.isArray(items) ? items?.type : undefined;
+    if ((itemType === 'object' || itemType === 'array') && serves({ since: '1.37' }))
+      found.add(
+        `x-kubernetes-list-type: set for items of type "${itemType}" is not supported by server-side apply or CEL validation rules`,
+      );
     return false;
   });
   return found;

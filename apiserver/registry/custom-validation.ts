@@ -14,6 +14,7 @@ interface Write {
   readonly isStatus?: boolean;
   /** The errors that the strategy or subresource has found. */
   readonly own: readonly FieldError[];
+  readonly warn?: ((text: string) => void) | undefined;
 }
 
 /**
@@ -21,17 +22,17 @@ interface Write {
  * registry/customresource.
  */
 export function* customErrors(
-  { schema, strategy }: ResourceDefinition,
+  { schema, strategy, wording }: ResourceDefinition,
   object: KubeObject,
-  { old, isStatus = false, own }: Write,
+  { old, isStatus = false, own, warn }: Write,
 ): Steps<readonly FieldError[]> {
   const status = schema.properties?.['status'];
   const statusErrors = (): readonly FieldError[] =>
     status === undefined || object['status'] === undefined
       ? []
-      : valueErrors(object['status'], status, old?.['status']).map((error) => below('status', error));
+      : valueErrors(object['status'], status, old?.['status'], wording).map((error) => below('status', error));
   yield;
-  const ofValues = isStatus ? statusErrors() : valueErrors(object, schema, old);
+  const ofValues = isStatus ? statusErrors() : valueErrors(object, schema, old, wording);
   yield;
   const errors = [
     ...ofValues,
@@ -41,7 +42,7 @@ export function* customErrors(
   ];
   if (strategy.rules === undefined) return errors;
   return errors.concat(
-    errors.some(({ type }) => BLOCKING.includes(type)) ? UNCHECKED : yield* strategy.rules(object, old),
+    errors.some(({ type }) => BLOCKING.includes(type)) ? UNCHECKED : yield* strategy.rules(object, old, warn),
   );
 }
 

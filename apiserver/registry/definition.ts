@@ -5,6 +5,7 @@ import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
 import type { Schema } from '../scheme/schema.ts';
 import type { Steps } from '../scheme/steps.ts';
+import type { Wording } from '../scheme/value-rules.ts';
 import type { Column } from './column.ts';
 import type { Subresource } from './subresource.ts';
 
@@ -74,7 +75,11 @@ export interface Strategy {
    * Validation that may take long, and runs last. A custom resource's CEL rules run on every change, unless schema errors
    * prevent their evaluation. Those of a built-in kind do not run for subresources.
    */
-  readonly rules?: (object: KubeObject, old: KubeObject | undefined) => Steps<readonly FieldError[]>;
+  readonly rules?: (
+    object: KubeObject,
+    old: KubeObject | undefined,
+    warn?: (text: string) => void,
+  ) => Steps<readonly FieldError[]>;
   /** `validateUpdate` checks the whole object, so `validate` is not run before it. */
   readonly validatesUpdatesWhole?: boolean;
   /** Defaults to the checks for custom resources. */
@@ -225,6 +230,8 @@ export interface ResourceDefinition {
   readonly availability?: Availability | undefined;
   /** Returns a built-in kind with the settings that depend on a server's release or gates. */
   readonly variantFor?: (features: Features) => ResourceDefinition;
+  /** For custom resources: the served release's wording of schema errors. */
+  readonly wording?: Wording;
   /**
    * Its CRD is being deleted: objects can be changed and removed, not created. `verbs` then holds the verbs that
    * discovery lists, which are fewer than those allowed.

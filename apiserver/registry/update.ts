@@ -256,9 +256,10 @@ async function prepareUpdate(
   // A status update does not change the desired state, even if it changes annotations.
   if (subresource?.name !== 'status') bumpGeneration(definition, next, { old, desired });
   if (pacer.isDue()) await pacer.pause();
-  await paced(validateChanged(definition, next, old, subresource), pacer, options.context?.signal);
+  const warn = (text: string): void => options.context?.warn(text);
+  await paced(validateChanged(definition, next, old, subresource, warn), pacer, options.context?.signal);
   const { warnings } = subresource?.type === 'part' ? subresource : definition.strategy;
-  for (const text of warnings?.(next, old) ?? []) options.context?.warn(text);
+  for (const text of warnings?.(next, old) ?? []) warn(text);
   if (pacer.isDue()) await pacer.pause();
   return admitValidation(parts, target, { operation: 'UPDATE', object: next, old });
 }

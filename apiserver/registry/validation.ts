@@ -5,6 +5,7 @@ import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';
 import { pathSegment, subdomainName } from '../scheme/names.ts';
 import { eachStepIn, type Steps } from '../scheme/steps.ts';
+import { updating } from '../scheme/stored-expressions.ts';
 import { limitWork, WorkExceeded } from '../scheme/work.ts';
 import { customErrors } from './custom-validation.ts';
 import type { MetadataChecks, ResourceDefinition } from './definition.ts';
@@ -45,8 +46,9 @@ export function* validateChanged(
   next: KubeObject,
   old: KubeObject,
   subresource: PartSubresource | ViewSubresource | undefined,
+  warn?: (text: string) => void,
 ): Steps<void> {
-  if (yield* fitsWorkLimit(checkChanged(definition, next, old, subresource))) return;
+  if (yield* fitsWorkLimit(eachStepIn(checkChanged(definition, next, old, subresource, warn), updating(old)))) return;
   yield;
   // The finalizers of a stored object can be removed, however long it would take to validate the rest.
   const isRestUnchanged = sameJson(withoutLifecycle(next), withoutLifecycle(old));
@@ -92,6 +94,7 @@ function* checkChanged(
   next: KubeObject,
   old: KubeObject,
   subresource: PartSubresource | ViewSubresource | undefined,
+  warn: ((text: string) => void) | undefined,
 ): Steps<void> {
   const { strategy } = definition;
   const own =
@@ -107,7 +110,7 @@ function* checkChanged(
     ...(yield* changedMetadataErrors(definition, next, old, subresource)),
     ...(definition.builtIn
       ? own.concat(rules === undefined ? [] : yield* rules(next, old))
-      : yield* customErrors(definition, next, { old, own, isStatus: subresource?.name === 'status' })),
+      : yield* customErrors(definition, next, { old, own, warn, isStatus: subresource?.name === 'status' })),
   ]);
 }
 

@@ -38,7 +38,7 @@ const FORMATS: Readonly<Record<string, (value: string) => boolean>> = {
   creditcard: isCreditCard,
   date: isDate,
   datetime: isDateTime,
-  duration: isDuration,
+  duration: (value) => durationNanos(value) !== undefined,
   email: isEmail,
   hexcolor: pattern(/^#?(?:[0-9a-f]{3}|[0-9a-f]{6})$/i),
   hostname: isHostname,
@@ -60,16 +60,32 @@ const FORMATS: Readonly<Record<string, (value: string) => boolean>> = {
   uuid5: uuid('5', '[89ab]'),
 };
 
-/** Go's durations, or numbers with units anywhere in the string (`2 days`). Source: kube-openapi strfmt. */
-function isDuration(value: string): boolean {
-  if ('nanos' in parseGoDuration(value)) return true;
-  const amounts = [...value.matchAll(/(?<!\d)(\d+)[\t\n\f\r ]*([A-Za-zµ]+)/g)];
-  return (
-    amounts.every(([, amount]) => Number(amount) < 2 ** 63) &&
-    amounts.some(([, , unit = '']) => DURATION_UNIT.test(unit))
-  );
+/**
+ * Parses the format `duration`: Go's durations, or numbers with units anywhere in the string (`2 days`). Returns
+ * undefined if it is invalid. Source: kube-openapi strfmt.
+ */
+export function durationNanos(value: string): bigint | undefined {
+  const parsed = parseGoDuration(value);
+  if ('nanos' in parsed) return parsed.nanos;
+  let total: bigint | undefined;
+  for (const [, amount = '', unit = ''] of value.matchAll(/(?<!\d)(\d+)[\t\n\f\r ]*([A-Za-zµ]+)/g)) {
+    if (Number(amount) >= 2 ** 63) return undefined;
+    const [, nanos] = DURATION_UNITS.find(([names]) => names.test(unit)) ?? [];
+    if (nanos !== undefined) total = BigInt.asIntN(64, (total ?? 0n) + BigInt(amount) * BigInt(nanos));
+  }
+  return total;
 }
-const DURATION_UNIT = /^(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)$|nano|micro|milli|sec|min|hour|day|week)/i;
+
+const DURATION_UNITS: readonly (readonly [names: RegExp, nanos: number])[] = [
+  [/^(?:ns$|nano)/i, 1],
+  [/^(?:[uµ]s$|micro)/i, 1e3],
+  [/^(?:ms$|milli)/i, 1e6],
+  [/^(?:s$|sec)/i, 1e9],
+  [/^(?:m$|min)/i, 60e9],
+  [/^(?:hr?$|hour)/i, 3_600e9],
+  [/^(?:d$|day)/i, 86_400e9],
+  [/^(?:wk?$|week)/i, 604_800e9],
+];
 
 function isDate(value: string): boolean {
   const ms = /^\d{4}-\d\d-\d\d$/.test(value) ? Date.parse(`${value}T00:00:00Z`) : Number.NaN;

@@ -44,10 +44,13 @@ export function patternParts(pattern: string, text: string, limit: number): read
   const parts: string[] = [];
   search(pattern, text, (program) => {
     const matcher = program.matcher(text);
+    let end = -1;
     while (parts.length < limit && matcher.find()) {
       // Each search clears a table with a bit for each character and instruction.
       countWork(50 + Math.min(text.length >> 4, 500));
-      parts.push(matcher.group() ?? '');
+      // As in Go, an empty match directly after another match does not count.
+      if (matcher.end() !== end) parts.push(matcher.group() ?? '');
+      end = matcher.end();
     }
   });
   return parts;

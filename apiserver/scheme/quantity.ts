@@ -64,6 +64,16 @@ function readQuantity(text: string): Quantity | undefined {
   return { nanos: sign === '-' ? -bounded : bounded, format };
 }
 
+/** Returns the power of ten by which Kubernetes scales a valid quantity's digits, unless it needs a big number. */
+export function scaleOfQuantity(text: string): number | undefined {
+  const [, , whole = '', fraction = '', suffix = ''] = FORM.exec(text) ?? [];
+  const length = Math.max(1, whole.replace(/^0+/, '').length) + fraction.length;
+  const binary = BINARY.indexOf(suffix as (typeof BINARY)[number]);
+  if (binary > 0) return fraction === '' && length + 3 * binary < 15 ? 0 : undefined;
+  const scale = exponentOf(suffix) - fraction.length;
+  return length <= 19 && scale >= -9 ? scale : undefined;
+}
+
 /** The cached canonical text of each quantity. */
 const texts = new WeakMap<Quantity, string>();
 
@@ -82,11 +92,11 @@ function writeQuantity({ nanos, format }: Quantity): string {
   if (format === 'binary' && size >= 1024n * NANOS && size % NANOS === 0n) return sign + binaryText(size / NANOS);
   let digits = size;
   let exponent = -9;
-  while ((exponent < 18 || format === 'exponent') && digits % 1000n === 0n) {
+  while (digits % 1000n === 0n) {
     digits /= 1000n;
     exponent += 3;
   }
-  if (format === 'exponent') return `${sign}${digits}${exponent === 0 ? '' : `e${exponent}`}`;
+  if (format === 'exponent' || exponent > 18) return `${sign}${digits}${exponent === 0 ? '' : `e${exponent}`}`;
   return `${sign}${digits}${DECIMAL.find(([, of]) => of === exponent)?.[0] ?? ''}`;
 }
 

@@ -16,6 +16,7 @@ import {
   objectErrors,
   textError,
   typeError,
+  type Wording,
 } from './value-rules.ts';
 import { countWork } from './work.ts';
 
@@ -27,8 +28,13 @@ import { countWork } from './work.ts';
  * before its schema got stricter can still be changed elsewhere (validation ratcheting). Source: kube-openapi
  * pkg/validation/validate, apiextensions apiserver/validation/ratcheting.go.
  */
-export function valueErrors(value: Json, schema: Schema, old?: Json): readonly FieldError[] {
-  const findings = new Findings();
+export function valueErrors(
+  value: Json,
+  schema: Schema,
+  old?: Json,
+  wording: Wording = 'invalid',
+): readonly FieldError[] {
+  const findings = new Findings(wording);
   // A whole resource never counts as unchanged.
   (schema.groupVersionKinds === undefined ? check : validatePlace)({ value, schema, path: '', old }, findings);
   return findings.errors.slice(0, SCHEME_LIMITS.maxReportedFaults);
@@ -49,6 +55,11 @@ interface Place {
 class Findings {
   errors: FieldError[] = [];
   passed = 0;
+  readonly wording: Wording;
+
+  constructor(wording: Wording) {
+    this.wording = wording;
+  }
 
   add(error: FieldError | undefined): void {
     if (error === undefined || this.isFull) return;
@@ -95,7 +106,7 @@ function validatePlace(place: Place, findings: Findings): void {
 
 function checkText(value: string, schema: Schema, path: string, findings: Findings): void {
   findings.passed++;
-  findings.add(textError(value, schema, path));
+  findings.add(textError(value, schema, path, findings.wording));
   const format = formatOf(schema);
   if (format === '') return;
   findings.passed++;
@@ -113,7 +124,7 @@ function checkItems(value: readonly Json[], schema: Schema, { path, old }: Place
       check({ value: item, schema: items, path: `${path}[${i}]`, old: oldItem(item) }, findings);
     }
   }
-  for (const error of listErrors(value, schema, path)) findings.add(error);
+  for (const error of listErrors(value, schema, path, findings.wording)) findings.add(error);
 }
 
 function checkProperties(value: JsonObject, schema: Schema, { path, old }: Place, findings: Findings): void {
@@ -130,7 +141,7 @@ function checkProperties(value: JsonObject, schema: Schema, { path, old }: Place
     const at = memberPath(path, path === '' && property === schema.additionalProperties ? `.${name}` : name);
     check({ value: value[name] ?? null, schema: property, path: at, old: before }, findings);
   }
-  for (const error of objectErrors(value, schema, path)) findings.add(error);
+  for (const error of objectErrors(value, schema, path, findings.wording)) findings.add(error);
 }
 
 function propertyOf({ properties, additionalProperties }: Schema, name: string): Schema | undefined {
@@ -142,7 +153,7 @@ function checkComposed(place: Place, schema: Schema, findings: Findings): void {
   const { allOf, anyOf, oneOf, not } = schema;
   const say = (text: string): void => findings.add(fieldInvalid(NO_FIELD, '', `${JSON.stringify(place.path)} ${text}`));
   const outcome = (one: Schema): Findings => {
-    const found = new Findings();
+    const found = new Findings(findings.wording);
     validatePlace({ ...place, schema: one }, found);
     return found;
   };
@@ -175,16 +186,18 @@ const nearest = (outcomes: readonly Findings[]): Findings =>
   outcomes.reduce((best, one) => (one.passed > best.passed ? one : best));
 
 /** Returns a function that finds the old version of an item. Only the items of a map list have one. */
-function oldItems(schema: Schema, old: Json | undefined): (item: Json) => Json | undefined {
+export function oldItems(schema: Schema, old: Json | undefined): (item: Json) => Json | undefined {
   if (schema.listType !== 'map' || !isArray(old)) return () => undefined;
   const keyOf = (item: Json): string => sortedJson(keysOf(item, schema));
   // If several items have the same key, the first one is used.
   const byKey = new Map(old.map((item) => [keyOf(item), item] as const).reverse());
-  return (item) => byKey.get(keyOf(item));
+  const hasKeys = (item: Json) =>
+    isObject(item) && schema.listMapKeys?.every((key) => typeof (ownOf(item, key) ?? null) !== 'object');
+  return (item) => (hasKeys(item) ? byKey.get(keyOf(item)) : undefined);
 }
 
 /** Reports whether a value equals its old one. The order of a map list does not count; an undeclared field does. */
-function isUnchanged({ value, schema: lazy, old }: Pick<Place, 'value' | 'schema' | 'old'>): boolean {
+export function isUnchanged({ value, schema: lazy, old }: Pick<Place, 'value' | 'schema' | 'old'>): boolean {
   countWork(10);
   const schema = shapeOf(lazy);
   if (isArray(value) && isArray(old) && schema.listType === 'map' && schema.items !== undefined) {

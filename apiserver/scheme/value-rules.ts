@@ -3,11 +3,14 @@ import {
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
+  fieldTooFew,
   fieldTooLong,
   fieldTooMany,
+  fieldTooShort,
   fieldTypeInvalid,
 } from '../errors.ts';
 import { sortedJson } from './exact-json.ts';
+import type { Availability } from './features.ts';
 import { formatAccepts, formatOf } from './formats.ts';
 import { goFloat, withSortedKeys } from './go-text.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
@@ -20,6 +23,13 @@ import { countWork } from './work.ts';
  * Validates one value against its schema, without the values inside of it. Source: kube-openapi pkg/validation/validate
  * and errors.
  */
+
+/** How a value below its minimum size is reported. */
+export type Wording = 'invalid' | 'too few';
+
+/** Returns the wording of the served release. */
+export const wordingOf = (serves: (availability: Availability) => boolean): Wording =>
+  serves({ since: '1.38' }) ? 'too few' : 'invalid';
 
 /** Errors that belong to no field. */
 export const NO_FIELD = '<nil>';
@@ -55,12 +65,14 @@ function typeOf(value: Exclude<Json, null>): string {
 }
 
 /** Returns the error of the first rule that a string violates. */
-export function textError(value: string, schema: Schema, path: string): FieldError | undefined {
+export function textError(value: string, schema: Schema, path: string, wording: Wording): FieldError | undefined {
   const { minLength, maxLength, pattern } = schema;
   const length = minLength === undefined && maxLength === undefined ? 0 : runes(value);
   if (maxLength !== undefined && length > maxLength) return fieldTooLong(path, maxLength);
   if (minLength !== undefined && length < minLength)
-    return fieldInvalid(path, value, inBody(path, `should be at least ${minLength} chars long`));
+    return wording === 'too few'
+      ? fieldTooShort(path, minLength)
+      : fieldInvalid(path, value, inBody(path, `should be at least ${minLength} chars long`));
   if (pattern !== undefined && pattern !== '' && !matches(pattern, value))
     return fieldInvalid(path, value, inBody(path, `should match '${pattern}'`));
   return undefined;
@@ -164,23 +176,34 @@ export function enumError(value: Json, allowed: readonly Json[] | undefined, pat
 const enums = new WeakMap<readonly Json[], ReadonlySet<string>>();
 
 /** Validates the length of a list. */
-export function listErrors(value: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
+export function listErrors(
+  value: readonly Json[],
+  schema: Schema,
+  path: string,
+  wording: Wording,
+): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { minItems, maxItems } = schema;
   if (minItems !== undefined && value.length < minItems)
-    errors.push(fieldInvalid(path, value.length, inBody(path, `should have at least ${minItems} items`)));
+    errors.push(
+      wording === 'too few'
+        ? fieldTooFew(path, value.length, minItems)
+        : fieldInvalid(path, value.length, inBody(path, `should have at least ${minItems} items`)),
+    );
   if (maxItems !== undefined && value.length > maxItems) errors.push(fieldTooMany(path, value.length, maxItems));
   return errors;
 }
 
 /** Validates the size of an object, its required properties and, if no others are allowed, its unknown ones. */
-export function objectErrors(value: JsonObject, schema: Schema, path: string): readonly FieldError[] {
+export function objectErrors(value: JsonObject, schema: Schema, path: string, wording: Wording): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { minProperties, maxProperties, properties } = schema;
   const names = Object.keys(value);
   if (minProperties !== undefined && names.length < minProperties)
     errors.push(
-      fieldInvalid(fieldAt(path), names.length, inBody(path, `should have at least ${minProperties} properties`)),
+      wording === 'too few'
+        ? fieldTooFew(fieldAt(path), names.length, minProperties)
+        : fieldInvalid(fieldAt(path), names.length, inBody(path, `should have at least ${minProperties} properties`)),
     );
   if (maxProperties !== undefined && names.length > maxProperties)
     errors.push(fieldTooMany(fieldAt(path), names.length, maxProperties));

@@ -16,7 +16,7 @@ export const ABSENT_SUITES: readonly string[] = [
 /**
  * Expressions for which kube-apiserver, and so Keelson, differs from the official data: list and map literals have one
  * type, numbers of two types are not compared with `==`, `format` writes values as literals, undeclared names are
- * rejected, fields are not quoted by backticks, and a duration's milliseconds are its total milliseconds.
+ * rejected, and a duration's milliseconds are its total milliseconds.
  */
 export const OTHERWISE: readonly string[] = [
   "!{'key':1, 1:42}.exists(k, k == 2)",
@@ -97,12 +97,8 @@ export const OTHERWISE: readonly string[] = [
   'x || true',
   'f_unknown(17) || true',
   "{'map': {'k': 'v'}, 'list': [1]}['map']",
-  "{'/api/v1': true, '/api/v2': false}.`/api/v1`",
   "{'content-type': 'application/json', 'content-length': 145}.`content-type` == 'application/json'",
-  "{'foo.txt': 32, 'bar.csv': 1024}.`foo.txt`",
-  "has({'/api/v1': true, '/api/v2': false}.`/api/v3`)",
   "has({'content-type': 'application/json', 'content-length': 145}.`content-type`)",
-  "has({'foo.txt': 32, 'bar.csv': 1024}.`foo.txt`)",
   '{true:1,false:2,true:3}[true]',
   '3.0 in {1: 1, 2: 2, 3u: 3} && 2u in {1u: 1, 2: 2} && 1 in {1u: 1, 2: 2}',
   '3.1 in {1: 1, 2: 2, 3u: 3}',

@@ -3,7 +3,7 @@ import { BoundedMap } from '../../../base/bounded-map.ts';
 import { variableTypes } from '../../api/admissionregistration/expression-rules.ts';
 import { expressionTypes } from '../../api/admissionregistration/expression-types.ts';
 import type { Variable } from '../../api/admissionregistration/match-resources.ts';
-import type { Environment } from '../../cel/environment.ts';
+import { type Environment, STORED } from '../../cel/environment.ts';
 import { ExpressionError } from '../../cel/errors.ts';
 import { compileExpression, type Program } from '../../cel/program.ts';
 import { EXTENSION_LIMITS } from './limits.ts';
@@ -31,8 +31,8 @@ export function compilerFor(variables: readonly Variable[]): Compiler {
 }
 
 function environmentOf(declared: string): Environment {
-  const { type } = variableTypes(JSON.parse(declared) as Variable[], { params: true });
-  return expressionTypes({ params: true, variables: type, patches: true });
+  const { type } = variableTypes(JSON.parse(declared) as Variable[], { params: true, origin: STORED });
+  return expressionTypes({ params: true, variables: type, patches: true, origin: STORED });
 }
 
 function compile(source: string, environment: Environment): Program | ExpressionError {

@@ -1,7 +1,7 @@
 import type { Environment } from '../../cel/environment.ts';
 import { ExpressionError } from '../../cel/errors.ts';
 import { compileExpression } from '../../cel/program.ts';
-import { DYN, type Field, listOf, mapOf, type Type, typeText } from '../../cel/types.ts';
+import { DYN, type Field, listOf, mapOf, resultText, type Type } from '../../cel/types.ts';
 import { type FieldError, fieldInvalid } from '../../errors.ts';
 import { expressionTypes, type ObjectTypes } from './expression-types.ts';
 import type { Variable } from './match-resources.ts';
@@ -19,7 +19,7 @@ export function validateExpression(
   if (source.trim() === '') return [];
   try {
     const { type } = compileExpression(source, environment);
-    const found = type.kind === 'null' ? 'null_type' : typeText(type);
+    const found = resultText(type);
     if (wanted.includes(found)) return [];
     const types = wanted.length === 1 ? wanted[0] : `one of [${wanted.join(' ')}]`;
     return [fieldInvalid(field, shown, `must evaluate to ${types} but got ${found}`)];

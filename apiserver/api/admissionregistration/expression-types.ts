@@ -1,5 +1,6 @@
-import type { Environment } from '../../cel/environment.ts';
+import type { Environment, Origin } from '../../cel/environment.ts';
 import { BOOL, DYN, INT, listOf, mapOf, opaque, STRING, TIMESTAMP, type Type } from '../../cel/types.ts';
+import { WRITTEN } from '../gates/written.ts';
 
 const fields = (entries: Readonly<Record<string, Type>>) =>
   new Map(Object.entries(entries).map(([name, type]) => [name, { name, type }] as const));
@@ -67,6 +68,8 @@ export interface ObjectTypes {
   readonly params: boolean | Type;
   /** The type of `object` and `oldObject`. Default: any. */
   readonly object?: Type;
+  /** Default: the object that is being validated. */
+  readonly origin?: Origin;
 }
 
 /** The variables of expressions in webhooks and policies. Source: apiserver pkg/admission/plugin/cel/compile.go. */
@@ -77,8 +80,9 @@ export function expressionTypes(
     readonly patches?: boolean;
   },
 ): Environment {
-  const { params, object = DYN, authorizer = true, variables, patches = false } = options;
+  const { params, object = DYN, authorizer = true, variables, patches = false, origin = WRITTEN } = options;
   return {
+    ...origin,
     variables: {
       object,
       oldObject: object,

@@ -1,4 +1,5 @@
 import type { Environment } from '../../cel/environment.ts';
+import { RESERVED_WORDS } from '../../cel/types.ts';
 import {
   type FieldError,
   fieldDuplicate,
@@ -35,11 +36,6 @@ const REASONS = ['Forbidden', 'Invalid', 'RequestEntityTooLarge'];
 const PATCH_TYPES = ['ApplyConfiguration', 'JSONPatch'];
 const MUTATING_OPERATIONS = ['*', 'CONNECT', 'CREATE', 'UPDATE'];
 const IDENTIFIER = /^[_a-zA-Z][_a-zA-Z0-9]*$/;
-const RESERVED = new Set(
-  'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
-    ' ',
-  ),
-);
 
 /**
  * Validates the fields that both kinds of policy have. `matchConditions` false: the conditions are unchanged and are
@@ -107,7 +103,7 @@ function validateKind(kind: string, field: string): readonly FieldError[] {
 function validateVariable({ name, expression }: Variable, field: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   if (name.trim() === '') errors.push(fieldRequired(`${field}.name`, 'name is not specified'));
-  else if (!IDENTIFIER.test(name) || RESERVED.has(name))
+  else if (!IDENTIFIER.test(name) || RESERVED_WORDS.has(name))
     errors.push(fieldInvalid(`${field}.name`, name, 'must be a valid CEL identifier'));
   if (expression.trim() === '') errors.push(fieldRequired(`${field}.expression`, 'expression is not specified'));
   return errors;

@@ -4,6 +4,7 @@ import type { Subresource } from '../../registry/subresource.ts';
 import { type Availability, type Features, isAvailable } from '../../scheme/features.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { unservedFields, usesUnservedFields } from '../../scheme/served-shapes.ts';
+import { eachStepIn } from '../../scheme/steps.ts';
 import { errorsOf, type Restrictions, restrictionsOf } from './restrictions.ts';
 import { servedWith } from './serving.ts';
 
@@ -32,7 +33,7 @@ function restricted(kind: ResourceDefinition, features: Features): ResourceDefin
       for (const { parent, name } of unserved) delete parent[name];
     restrictions().settle?.(object);
   };
-  const { warnings } = strategy;
+  const { warnings, rules } = strategy;
   return {
     ...kind,
     subresources: available(kind.subresources, features).map((part) =>
@@ -58,6 +59,7 @@ function restricted(kind: ResourceDefinition, features: Features): ResourceDefin
         ...(strategy.validateUpdate?.(object, old) ?? []),
         ...newErrors(restrictions(), object, old),
       ]),
+      ...(rules && { rules: (object, old) => eachStepIn(rules(object, old), (step) => servedWith(features, step)()) }),
       ...(warnings && { warnings: servedWith(features, warnings) }),
     },
   };

@@ -174,16 +174,16 @@ function rounded(number: number, digits: number): string {
 
 const RAISED = '⁰¹²³⁴⁵⁶⁷⁸⁹';
 
-/** `1.234500×10⁰³`; kube-apiserver always shows six digits here. */
-function scientific(value: Value): string {
+/** `1.234500×10⁰³`; kube-apiserver always shows six digits, and takes the precision for a width. */
+function scientific(value: Value, { precision }: Clause): string {
   const number = Number(value);
-  if (!Number.isFinite(number)) return unusual(number).padStart(6);
+  if (!Number.isFinite(number)) return unusual(number).padStart(precision);
   const [digits = '', exponent = ''] = number.toExponential(6).split('e');
   const raised = exponent
     .slice(1)
     .padStart(2, '0')
     .replace(/\d/g, (digit) => RAISED[Number(digit)] ?? '');
-  return `${digits}×10${exponent.startsWith('-') ? '⁻' : ''}${raised}`;
+  return `${digits}×10${exponent.startsWith('-') ? '⁻' : ''}${raised}`.padStart(precision);
 }
 
 const unusual = (number: number): string => (Number.isNaN(number) ? 'NaN' : number > 0 ? '∞' : '-∞');
@@ -222,7 +222,10 @@ function literal(value: Value): string {
   if (value instanceof Uint8Array) return `b${goQuoted(plain(value))}`;
   if (value instanceof Timestamp) return `timestamp("${plain(value)}")`;
   if (value instanceof Duration) return `duration("${plain(value)}")`;
-  if (typeof value === 'number') return Number.isFinite(value) ? value.toFixed(6) : `"${numberText(value)}"`;
+  if (typeof value === 'number')
+    return Number.isFinite(value)
+      ? fixedPoint(value, { verb: 'f', precision: 6 }).replaceAll(',', '')
+      : `"${numberText(value)}"`;
   if (value !== null && typeof value === 'object' && !takes({ verb: 's', precision: 0 }, typeNameOf(value)))
     throw new EvaluationError(`error during formatting: no formatting function for ${typeNameOf(value)}`);
   return plain(value);

@@ -1,23 +1,39 @@
 import { compare, equal } from '../equality.ts';
 import { EvaluationError } from '../errors.ts';
-import { overload, type WrittenOverload } from '../functions.ts';
-import { Duration } from '../times.ts';
-import { List, Optional, Uint, type Value } from '../values.ts';
+import { overload, special, type WrittenOverload } from '../functions.ts';
+import { Duration, FIRST_NANOS, Timestamp } from '../times.ts';
+import { List, Optional, typeNameOf, Uint, type Value } from '../values.ts';
+import { int, uint } from './standard.ts';
 
-const order = (a: Value, b: Value): number => compare(a, b) ?? 0;
+const order = (a: Value, b: Value): number => compare(a, b) || 0;
+
+/** Returns the items in the order of their keys. Errors: EvaluationError unless the keys have one ordered type. */
+export function sortedBy<T>(items: readonly T[], keyOf: (item: T) => Value): readonly T[] {
+  const [first = 0, ...others] = items.map(keyOf);
+  if (compare(first, first) === undefined) throw new EvaluationError('list elements must be comparable');
+  if (others.some((key) => typeNameOf(key) !== typeNameOf(first)))
+    throw new EvaluationError('list elements must have the same type');
+  return items.toSorted((a, b) => order(keyOf(a), keyOf(b)));
+}
+
+function comparable(list: List): readonly Value[] {
+  const values = list.values();
+  if (values.some((value) => compare(value, value) === undefined)) throw new EvaluationError('no such overload');
+  return values;
+}
 
 function best(list: List, name: string, sign: number): Value {
   if (list.size === 0) throw new EvaluationError(`${name} called on empty list`);
-  return list.values().reduce((a, b) => (sign * order(b, a) > 0 ? b : a));
+  return comparable(list).reduce((a, b) => (sign * order(b, a) > 0 ? b : a));
 }
 
 function sum(list: List, zero: Value): Value {
   const values = list.values();
+  if (values.some((value) => typeNameOf(value) !== typeNameOf(zero))) throw new EvaluationError('no such overload');
   if (typeof zero === 'number') return values.reduce<number>((total, value) => total + Number(value), 0);
-  if (values.some((value) => typeof nanosOf(value) !== 'bigint')) throw new EvaluationError('no such overload');
-  const total = values.reduce<bigint>((all, value) => all + nanosOf(value), 0n);
-  if (total >= 2n ** 63n || total < -(2n ** 63n)) throw new EvaluationError('integer overflow');
-  return zero instanceof Uint ? new Uint(total) : zero instanceof Duration ? new Duration(total) : total;
+  if (zero instanceof Uint) return values.reduce<Uint>((total, value) => uint(total.value + nanosOf(value)), zero);
+  const total = values.reduce<bigint>((all, value) => int(all + nanosOf(value)), 0n);
+  return zero instanceof Duration ? new Duration(total) : total;
 }
 
 const nanosOf = (value: Value): bigint =>
@@ -50,10 +66,10 @@ function flat(list: List, depth: bigint): Value {
   return new List(items);
 }
 
-const MAX_RANGE = 1_000_000n;
+export const MAX_RANGE = 1_000_000n;
 
 function range(size: bigint): Value {
-  if (size > MAX_RANGE) throw new EvaluationError(`lists.range(${size}) is too large`);
+  if (size > MAX_RANGE) throw new EvaluationError(`lists.range: size ${size} exceeds maximum allowed (${MAX_RANGE})`);
   return new List(Array.from({ length: Math.max(0, Number(size)) }, (_, i) => BigInt(i)));
 }
 
@@ -66,24 +82,28 @@ const ZEROS: readonly (readonly [type: string, zero: Value])[] = [
   ['double', 0],
   ['duration', new Duration(0n)],
 ];
-const COMPARABLE = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes'];
+/** The types that have an order. A list of unknown items is taken for one of the first. */
+export const COMPARABLE = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes'];
 
 /** Lists and sets: of Kubernetes, and cel-go's ext.Lists and ext.Sets. */
 export const LISTS: readonly WrittenOverload[] = [
   ...ZEROS.map(([type, zero]) => overload(`list<${type}>->sum(): ${type}`, (list: List) => sum(list, zero))),
   ...COMPARABLE.flatMap((type) => [
     overload(`list<${type}>->isSorted(): bool`, (list: List) =>
-      list.values().every((value, i) => i === 0 || order(list.at(i - 1), value) <= 0),
+      comparable(list).every((value, i) => i === 0 || order(list.at(i - 1), value) <= 0),
     ),
     overload(`list<${type}>->min(): ${type}`, (list: List) => best(list, 'min', -1)),
     overload(`list<${type}>->max(): ${type}`, (list: List) => best(list, 'max', 1)),
-    overload(`list<${type}>->sort(): list<${type}>`, (list: List) => new List([...list.values()].sort(order))),
+    overload(`list<${type}>->sort(): list<${type}>`, (list: List) => new List(sortedBy(list.values(), (item) => item))),
   ]),
   overload('list<A>->indexOf(A): int', (list: List, value: Value) =>
     BigInt(list.values().findIndex((other) => equal(other, value))),
   ),
   overload('list<A>->lastIndexOf(A): int', (list: List, value: Value) =>
     BigInt(list.values().reduce<number>((found, other, i) => (equal(other, value) ? i : found), -1)),
+  ),
+  overload('dyn->includes(dyn): bool', (all: Value, one: Value) =>
+    all instanceof List ? isIn(all, one) : equal(all, one),
   ),
   overload('list<A>->distinct(): list<A>', distinct),
   overload('list<A>->reverse(): list<A>', (list: List) => new List([...list.values()].reverse())),
@@ -108,7 +128,9 @@ function isZero(value: Value): boolean {
   if (value instanceof Uint8Array) return value.length === 0;
   if (value instanceof Uint) return value.value === 0n;
   if (value instanceof Duration) return value.nanos === 0n;
-  return 'size' in value && value.size === 0;
+  if (value instanceof Timestamp) return value.nanos === FIRST_NANOS;
+  // In Kubernetes, an empty list or map of a custom resource is no zero value.
+  return 'size' in value && value.size === 0 && !('type' in value && value.type?.minBytes !== undefined);
 }
 
 function inside({ value }: Optional): Value {
@@ -130,8 +152,8 @@ export const OPTIONALS: readonly WrittenOverload[] = [
   ),
   overload('optional<A>->hasValue(): bool', ({ value }: Optional) => value !== undefined),
   overload('optional<A>->value(): A', inside),
-  overload('optional<A>->or(optional<A>): optional<A>', (a: Optional, b: Optional) => (a.value === undefined ? b : a)),
-  overload('optional<A>->orValue(A): A', (a: Optional, b: Value) => a.value ?? b),
+  special('optional<A>->or(optional<A>): optional<A>'),
+  special('optional<A>->orValue(A): A'),
   overload('optional.unwrap(list<optional<A>>): list<A>', filled),
   overload('list<optional<A>>->unwrapOpt(): list<A>', filled),
 ];

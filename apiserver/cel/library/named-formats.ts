@@ -1,3 +1,4 @@
+import { formatAccepts } from '../../scheme/formats.ts';
 import {
   dns1035Label,
   dns1123Label,
@@ -9,7 +10,6 @@ import {
   subdomainName,
 } from '../../scheme/names.ts';
 import { overload, type WrittenOverload } from '../functions.ts';
-import { parseTimestamp } from '../times.ts';
 import { List, type Opaque, Optional } from '../values.ts';
 import { urlProblem } from './urls.ts';
 
@@ -30,7 +30,7 @@ export class Format implements Opaque {
   }
 }
 
-const test = (form: RegExp, why: string) => (text: string) => (form.test(text) ? [] : [why]);
+const ofSchemas = (format: string, why: string) => (text: string) => (formatAccepts(format, text) ? [] : [why]);
 const label1035 = nameValidator(dns1035Label);
 type Validator = (text: string) => readonly string[];
 const FORMATS: Readonly<Record<string, readonly [patternSize: number, validator: Validator]>> = {
@@ -43,16 +43,10 @@ const FORMATS: Readonly<Record<string, readonly [patternSize: number, validator:
   dns1035LabelPrefix: [30, (text) => label1035(text, true)],
   labelValue: [40, labelValue],
   uri: [1103, (text) => [urlProblem(text) ?? []].flat()],
-  uuid: [
-    70,
-    test(/^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i, 'does not match the UUID format'),
-  ],
-  byte: [84, test(/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/, 'invalid base64')],
-  date: [
-    70,
-    (text) => (parseTimestamp(`${text}T00:00:00Z`) === undefined || text.length !== 10 ? ['invalid date'] : []),
-  ],
-  datetime: [70, (text) => (parseTimestamp(text) === undefined ? ['invalid datetime'] : [])],
+  uuid: [70, ofSchemas('uuid', 'does not match the UUID format')],
+  byte: [84, ofSchemas('byte', 'invalid base64')],
+  date: [70, ofSchemas('date', 'invalid date')],
+  datetime: [70, ofSchemas('datetime', 'invalid datetime')],
 };
 const formats = new Map(
   Object.entries(FORMATS).map(([name, [patternSize, validator]]) => [name, new Format(name, patternSize, validator)]),

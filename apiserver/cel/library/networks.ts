@@ -5,7 +5,7 @@ import type { Opaque } from '../values.ts';
 import { addressText, isMapped, parseAddress } from './addresses.ts';
 
 /** Addresses and networks. Source: apiserver pkg/cel/library/{ip,cidr}.go. */
-class Address implements Opaque {
+export class Address implements Opaque {
   readonly typeName = 'net.IP';
   readonly bytes: readonly number[];
   constructor(bytes: readonly number[]) {
@@ -137,11 +137,10 @@ export const NETWORKS: readonly WrittenOverload[] = [
   overload('isCIDR(string): bool', (text: string) => typeof readNetwork(text) !== 'string'),
   overload('CIDR->containsIP(string): bool', (net: Network, text: string) => net.contains(argument(readAddress(text)))),
   overload('CIDR->containsIP(IP): bool', (net: Network, ip: Address) => net.contains(ip)),
-  overload('CIDR->containsCIDR(string): bool', (net: Network, text: string) =>
-    networkIn(net, argument(readNetwork(text))),
-  ),
+  overload('CIDR->containsCIDR(string): bool', (net: Network, text: string) => networkIn(net, network(text))),
   overload('CIDR->containsCIDR(CIDR): bool', networkIn),
   overload('CIDR->ip(): IP', (net: Network) => net.address),
+  overload('CIDR->isMask(): bool', (net: Network) => net.equals(net.masked())),
   overload('CIDR->masked(): CIDR', (net: Network) => net.masked()),
   overload('CIDR->prefixLength(): int', (net: Network) => BigInt(net.prefix)),
   overload('string(CIDR): string', (net: Network) => `${addressText(net.address.bytes)}/${net.prefix}`),

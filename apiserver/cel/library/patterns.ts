@@ -9,11 +9,11 @@ export function matchesPattern(text: string, pattern: string): boolean {
 
 /** Returns up to `limit` matching substrings, in order. */
 export function partsMatching(text: string, pattern: string, limit = Number.POSITIVE_INFINITY): readonly string[] {
-  refuseBad(pattern);
+  refuseBad(pattern, 'Illegal regex: ');
   return patternParts(pattern, text, limit);
 }
 
-function refuseBad(pattern: string): void {
+function refuseBad(pattern: string, prefix = ''): void {
   const why = patternError(pattern);
-  if (why !== undefined) throw new EvaluationError(why);
+  if (why !== undefined) throw new EvaluationError(prefix + why);
 }

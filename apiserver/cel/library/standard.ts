@@ -1,28 +1,29 @@
+import { goQuoted } from '../../errors.ts';
 import { countWork } from '../../scheme/work.ts';
 import { compare, equal, keyOf } from '../equality.ts';
 import { EvaluationError } from '../errors.ts';
-import { overload, type WrittenOverload } from '../functions.ts';
+import { overload, special, type WrittenOverload } from '../functions.ts';
 import { Duration, durationText, isMoment, parseDuration, parseTimestamp, Timestamp, timestampText } from '../times.ts';
-import { Data, type Dictionary, List, lengthOf, Optional, TypeValue, typeNameOf, Uint, type Value } from '../values.ts';
+import { Data, type Dictionary, List, lengthOf, TypeValue, typeNameOf, Uint, type Value } from '../values.ts';
 import { numberText } from './numbers.ts';
 import { matchesPattern } from './patterns.ts';
 
 const MAX_INT = 2n ** 63n - 1n;
 const MAX_UINT = 2n ** 64n - 1n;
 
-function int(value: bigint): bigint {
+export function int(value: bigint): bigint {
   if (value > MAX_INT || value < -MAX_INT - 1n) throw new EvaluationError('integer overflow');
   return value;
 }
 
-function uint(value: bigint): Uint {
+export function uint(value: bigint): Uint {
   if (value > MAX_UINT || value < 0n) throw new EvaluationError('unsigned integer overflow');
   return new Uint(value);
 }
 
-function moment(nanos: bigint): Timestamp {
+function moment(nanos: bigint, from?: Timestamp): Timestamp {
   if (!isMoment(nanos)) throw new EvaluationError('timestamp overflow');
-  return new Timestamp(nanos);
+  return new Timestamp(nanos, from?.offsetMinutes);
 }
 
 function divisor(value: bigint, what = 'division'): bigint {
@@ -30,32 +31,33 @@ function divisor(value: bigint, what = 'division'): bigint {
   return value;
 }
 
+/** In cel-go's order, because an operand whose type is not inferred yet takes that of the first overload. */
 const arithmetic: readonly WrittenOverload[] = [
-  overload('_+_(int, int): int', (a: bigint, b: bigint) => int(a + b)),
-  overload('_-_(int, int): int', (a: bigint, b: bigint) => int(a - b)),
-  overload('_*_(int, int): int', (a: bigint, b: bigint) => int(a * b)),
-  overload('_/_(int, int): int', (a: bigint, b: bigint) => int(a / divisor(b))),
-  overload('_%_(int, int): int', (a: bigint, b: bigint) => a % divisor(b, 'modulus')),
-  overload('_+_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value + b.value)),
-  overload('_-_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value - b.value)),
-  overload('_*_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value * b.value)),
-  overload('_/_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value / divisor(b.value))),
-  overload('_%_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value % divisor(b.value, 'modulus'))),
-  overload('_+_(double, double): double', (a: number, b: number) => a + b),
-  overload('_-_(double, double): double', (a: number, b: number) => a - b),
-  overload('_*_(double, double): double', (a: number, b: number) => a * b),
-  overload('_/_(double, double): double', (a: number, b: number) => a / b),
-  overload('-_(int): int', (a: bigint) => int(-a)),
   overload('-_(double): double', (a: number) => -a),
-  overload('_+_(string, string): string', (a: string, b: string) => a + b),
+  overload('-_(int): int', (a: bigint) => int(-a)),
+  overload('_%_(int, int): int', (a: bigint, b: bigint) => a - b * int(a / divisor(b, 'modulus'))),
+  overload('_%_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value % divisor(b.value, 'modulus'))),
+  overload('_*_(double, double): double', (a: number, b: number) => a * b),
+  overload('_*_(int, int): int', (a: bigint, b: bigint) => int(a * b)),
+  overload('_*_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value * b.value)),
   overload('_+_(bytes, bytes): bytes', (a: Uint8Array, b: Uint8Array) => new Uint8Array(Buffer.concat([a, b]))),
-  overload('_+_(list<A>, list<A>): list<A>', (a: List, b: List) => joined(a, b)),
-  overload('_+_(timestamp, duration): timestamp', (a: Timestamp, b: Duration) => moment(a.nanos + b.nanos)),
-  overload('_+_(duration, timestamp): timestamp', (a: Duration, b: Timestamp) => moment(a.nanos + b.nanos)),
+  overload('_+_(double, double): double', (a: number, b: number) => a + b),
   overload('_+_(duration, duration): duration', (a: Duration, b: Duration) => new Duration(int(a.nanos + b.nanos))),
-  overload('_-_(timestamp, duration): timestamp', (a: Timestamp, b: Duration) => moment(a.nanos - b.nanos)),
-  overload('_-_(timestamp, timestamp): duration', (a: Timestamp, b: Timestamp) => new Duration(int(a.nanos - b.nanos))),
+  overload('_+_(duration, timestamp): timestamp', (a: Duration, b: Timestamp) => moment(a.nanos + b.nanos, b)),
+  overload('_+_(timestamp, duration): timestamp', (a: Timestamp, b: Duration) => moment(a.nanos + b.nanos, a)),
+  overload('_+_(int, int): int', (a: bigint, b: bigint) => int(a + b)),
+  overload('_+_(list<A>, list<A>): list<A>', (a: List, b: List) => joined(a, b)),
+  overload('_+_(string, string): string', (a: string, b: string) => a + b),
+  overload('_+_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value + b.value)),
+  overload('_-_(double, double): double', (a: number, b: number) => a - b),
   overload('_-_(duration, duration): duration', (a: Duration, b: Duration) => new Duration(int(a.nanos - b.nanos))),
+  overload('_-_(int, int): int', (a: bigint, b: bigint) => int(a - b)),
+  overload('_-_(timestamp, duration): timestamp', (a: Timestamp, b: Duration) => moment(a.nanos - b.nanos, a)),
+  overload('_-_(timestamp, timestamp): duration', (a: Timestamp, b: Timestamp) => new Duration(int(a.nanos - b.nanos))),
+  overload('_-_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value - b.value)),
+  overload('_/_(double, double): double', (a: number, b: number) => a / b),
+  overload('_/_(int, int): int', (a: bigint, b: bigint) => int(a / divisor(b))),
+  overload('_/_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value / divisor(b.value))),
 ];
 
 /**
@@ -64,7 +66,7 @@ const arithmetic: readonly WrittenOverload[] = [
  */
 function joined(a: List, b: List): Value {
   const { type } = a;
-  if (type === undefined) return new List([...a.values(), ...b.values()]);
+  if (type?.listType === undefined) return new List([...a.values(), ...b.values()]);
   if (type.listType === 'map') {
     const byKey = new Map([...a.values(), ...b.values()].map((item) => [keyOf(item, type.mapKeys), item]));
     return new List([...byKey.values()], undefined, type);
@@ -92,48 +94,20 @@ const comparisons: readonly WrittenOverload[] = ORDERS.flatMap(([name, holds]) =
   ),
 );
 
-function itemAt(list: List, index: Value): Value {
-  const place = typeof index === 'bigint' ? Number(index) : index instanceof Uint ? Number(index.value) : index;
-  if (typeof place !== 'number' || !Number.isInteger(place) || place < 0 || place >= list.size)
-    throw new EvaluationError(`index out of bounds: ${String(place)}`);
-  return list.at(place);
-}
-
-function entryAt(map: Dictionary, key: Value): Value {
-  const found = map.get(key);
-  if (found === undefined) throw new EvaluationError(`no such key: ${key instanceof Uint ? key.value : String(key)}`);
-  return found;
-}
-
-const optionally = (value: () => Value): Value => {
-  try {
-    return new Optional(value());
-  } catch (error) {
-    if (error instanceof EvaluationError) return Optional.none;
-    throw error;
-  }
-};
-
 const containers: readonly WrittenOverload[] = [
   overload('_==_(A, A): bool', equal as (a: never, b: never) => boolean),
   overload('_!=_(A, A): bool', (a: Value, b: Value) => !equal(a, b)),
   overload('!_(bool): bool', (a: boolean) => !a),
-  overload('_[_](list<A>, int): A', itemAt as (list: never, index: never) => Value),
-  overload('_[_](map<A, B>, A): B', entryAt as (map: never, key: never) => Value),
-  overload('_[?_](list<A>, int): optional<A>', (list: List, index: Value) => optionally(() => itemAt(list, index))),
-  overload('_[?_](map<A, B>, A): optional<B>', (map: Dictionary, key: Value) => optionally(() => entryAt(map, key))),
-  overload('_[?_](optional<list<A>>, int): optional<A>', (list: Optional, index: Value) =>
-    list.value === undefined ? Optional.none : optionally(() => itemAt(list.value as List, index)),
-  ),
-  overload('_[?_](optional<map<A, B>>, A): optional<B>', (map: Optional, key: Value) =>
-    map.value === undefined ? Optional.none : optionally(() => entryAt(map.value as Dictionary, key)),
-  ),
-  overload('_[_](optional<list<A>>, int): optional<A>', (list: Optional, index: Value) =>
-    list.value === undefined ? Optional.none : optionally(() => itemAt(list.value as List, index)),
-  ),
-  overload('_[_](optional<map<A, B>>, A): optional<B>', (map: Optional, key: Value) =>
-    map.value === undefined ? Optional.none : optionally(() => entryAt(map.value as Dictionary, key)),
-  ),
+  ...[
+    '_[_](list<A>, int): A',
+    '_[_](map<A, B>, A): B',
+    '_[_](optional<list<A>>, int): optional<A>',
+    '_[_](optional<map<A, B>>, A): optional<B>',
+    '_[?_](list<A>, int): optional<A>',
+    '_[?_](optional<list<A>>, int): optional<A>',
+    '_[?_](map<A, B>, A): optional<B>',
+    '_[?_](optional<map<A, B>>, A): optional<B>',
+  ].map(special),
   overload('@in(A, list<A>): bool', (item: Value, list: List) => list.some((other) => equal(item, other))),
   overload('@in(A, map<A, B>): bool', (key: Value, map: Dictionary) => map.get(key) !== undefined),
   ...['size(T): int', 'T->size(): int'].flatMap((form) => [
@@ -162,16 +136,24 @@ function parsedInt(text: string): bigint {
   return value;
 }
 
+function parsedUint(text: string): Uint {
+  if (!/^\d{1,40}$/.test(text) || BigInt(text) > MAX_UINT) throw cannot(text, 'uint');
+  return new Uint(BigInt(text));
+}
+
 function wholeOf(value: number): bigint {
   if (!Number.isFinite(value) || Math.abs(value) >= 2 ** 63) throw new EvaluationError('integer overflow');
   return BigInt(Math.trunc(value));
 }
 
 function parsedNumber(text: string): number {
+  countWork(text.length >> 2);
   if (/^[+-]?(inf|infinity)$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity;
   if (/^nan$/i.test(text)) return Number.NaN;
-  if (!/^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(text)) throw cannot(text, 'double');
-  return Number(text);
+  const digits = text.replace(/(?<=\d)_(?=\d)/g, '');
+  if (!/^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(digits) || !Number.isFinite(Number(digits)))
+    throw cannot(text, 'double');
+  return Number(digits);
 }
 
 function parsedBool(text: string): boolean {
@@ -196,8 +178,8 @@ const conversions: readonly WrittenOverload[] = [
   overload('int(duration): int', (a: Duration) => a.nanos),
   overload('uint(uint): uint', (a: Uint) => a),
   overload('uint(int): uint', (a: bigint) => uint(a)),
-  overload('uint(double): uint', (a: number) => uint(Math.abs(a) < 2 ** 64 ? BigInt(Math.trunc(a)) : -1n)),
-  overload('uint(string): uint', (a: string) => uint(/^\d{1,40}$/.test(a) ? BigInt(a) : -1n)),
+  overload('uint(double): uint', (a: number) => uint(a >= 0 && a < 2 ** 64 ? BigInt(Math.trunc(a)) : -1n)),
+  overload('uint(string): uint', parsedUint),
   overload('double(double): double', (a: number) => a),
   overload('double(int): double', (a: bigint) => Number(a)),
   overload('double(uint): double', (a: Uint) => Number(a.value)),
@@ -248,9 +230,10 @@ const PARTS: Readonly<Record<string, Part>> = {
 /** Returns a Date whose UTC parts are those of the time zone. */
 function localDate({ nanos }: Timestamp, zone: string): Date {
   const ms = Number(floorDiv(nanos, 1_000_000n));
-  const [, sign = '', hours = '', minutes = ''] = /^([+-]?)(\d\d):(\d\d)$/.exec(zone) ?? [];
-  if (hours !== '') return new Date(ms + (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000);
-  if (zone === 'UTC') return new Date(ms);
+  countWork(zone.length);
+  if (zone.includes(':')) return new Date(ms + offsetMinutes(zone) * 60_000);
+  if (zone === 'UTC' || zone === '') return new Date(ms);
+  if (/^[/\\]|\.\./.test(zone)) throw new EvaluationError('time: invalid location name');
   // Each call loads the rules of the zone.
   countWork(8_000);
   try {
@@ -260,6 +243,17 @@ function localDate({ nanos }: Timestamp, zone: string): Date {
   } catch {
     throw new EvaluationError(`unknown time zone ${zone}`);
   }
+}
+
+/** Parses an offset such as `-08:00`. As in Kubernetes, its numbers may have any length. */
+function offsetMinutes(zone: string): number {
+  const colon = zone.indexOf(':');
+  const [hours = 0, minutes = 0] = [zone.slice(0, colon), zone.slice(colon + 1)].map((part) => {
+    if (!/^[+-]?\d{1,8}$/.test(part))
+      throw new EvaluationError(`strconv.Atoi: parsing ${goQuoted(part)}: invalid syntax`);
+    return Number(part);
+  });
+  return 60 * hours + (zone.startsWith('-') ? -minutes : minutes);
 }
 
 const LENGTHS: Readonly<Record<string, bigint>> = {

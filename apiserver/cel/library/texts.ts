@@ -1,7 +1,8 @@
+import { keyText } from '../access.ts';
 import { CostExceeded, EvaluationError } from '../errors.ts';
 import { overload, type WrittenOverload } from '../functions.ts';
 import { CEL_LIMITS } from '../limits.ts';
-import { List, lengthOf } from '../values.ts';
+import { List, lengthOf, type Value } from '../values.ts';
 import { formatText } from './formatting.ts';
 import { partsMatching } from './patterns.ts';
 
@@ -25,16 +26,16 @@ function part(text: string, start: bigint, end: bigint): string {
 
 /** The empty string matches at the start position. Nothing matches beyond the end. */
 function indexOf(text: string, sought: string, from = 0n): bigint {
-  if (sought === '') return from;
   if (from < 0n) throw new EvaluationError(`index out of range: ${from}`);
+  if (sought === '') return from;
   if (from >= BigInt(lengthOf(text))) return -1n;
   const found = text.indexOf(sought, slice(text, 0n, from).length);
   return found < 0 ? -1n : BigInt(lengthOf(text.slice(0, found)));
 }
 
 function lastIndexOf(text: string, sought: string, from = BigInt(Math.max(0, lengthOf(text) - 1))): bigint {
-  if (sought === '') return from;
   if (from < 0n) throw new EvaluationError(`index out of range: ${from}`);
+  if (sought === '') return from;
   if (from >= BigInt(lengthOf(text))) return -1n;
   const found = text.lastIndexOf(sought, slice(text, 0n, from).length);
   return found < 0 ? -1n : BigInt(lengthOf(text.slice(0, found)));
@@ -55,7 +56,8 @@ function join(parts: readonly unknown[], by = ''): string {
   return parts.join(by);
 }
 
-function split(text: string, by: string, most = -1n): readonly string[] {
+/** Splits a text into at most `most` parts, of which the last has the rest. */
+export function split(text: string, by: string, most = -1n): readonly string[] {
   if (most === 0n) return [];
   const parts = by === '' ? [...text] : text.split(by);
   if (most < 0n || parts.length <= Number(most)) return parts;
@@ -82,6 +84,13 @@ const SPACE = '[\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202
 /** The lookbehind keeps the time linear for spaces inside a text. */
 const SPACES = new RegExp(`^${SPACE}+|(?<!${SPACE})${SPACE}+$`, 'g');
 
+function stringsOf(list: List): readonly Value[] {
+  const values = list.values();
+  const odd = values.find((value) => typeof value !== 'string');
+  if (odd !== undefined) throw new EvaluationError(`join: invalid input: ${keyText(odd)}`);
+  return values;
+}
+
 const strings: readonly WrittenOverload[] = [
   overload('string->charAt(int): string', (text: string, at: bigint) =>
     at === BigInt(lengthOf(text)) ? '' : slice(text, at, at + 1n),
@@ -106,8 +115,8 @@ const strings: readonly WrittenOverload[] = [
   overload('string->substring(int): string', (text: string, start: bigint) => slice(text, start)),
   overload('string->substring(int, int): string', part),
   overload('string->trim(): string', (text: string) => text.replace(SPACES, '')),
-  overload('list<string>->join(): string', (list: List) => join(list.values())),
-  overload('list<string>->join(string): string', (list: List, by: string) => join(list.values(), by)),
+  overload('list<string>->join(): string', (list: List) => join(stringsOf(list))),
+  overload('list<string>->join(string): string', (list: List, by: string) => join(stringsOf(list), by)),
   overload('strings.quote(string): string', quoted),
   overload('string->format(list<dyn>): string', formatText),
   overload('string->find(string): string', (text: string, pattern: string) => partsMatching(text, pattern, 1)[0] ?? ''),

@@ -4,6 +4,8 @@ import { overload, type WrittenOverload } from '../functions.ts';
 import { List, type Opaque, Table, type Value } from '../values.ts';
 import { parseAddress } from './addresses.ts';
 
+type Parts = Pick<Url, 'scheme' | 'host' | 'path' | 'query'>;
+
 /** Source: apiserver pkg/cel/library/urls.go, which parses strings with Go's net/url. */
 class Url implements Opaque {
   readonly typeName = 'kubernetes.URL';
@@ -11,14 +13,16 @@ class Url implements Opaque {
   readonly host: string;
   readonly path: string;
   readonly query: string;
-  constructor(scheme: string, host: string, path: string, query: string) {
+  readonly #text: string;
+  constructor({ scheme, host, path, query }: Parts, text: string) {
+    this.#text = scheme + text.slice(scheme.length).replace(path, escapedPath);
     this.scheme = scheme;
     this.host = host;
     this.path = path;
     this.query = query;
   }
   equals(other: Url): boolean {
-    return JSON.stringify(this) === JSON.stringify(other);
+    return this.#text === other.#text;
   }
 }
 
@@ -28,26 +32,26 @@ export function urlProblem(text: string): string | undefined {
   return typeof found === 'string' ? `parse ${goQuoted(text)}: ${found}` : undefined;
 }
 
-function parse(text: string): Url | string {
+/** In the target of a request, `//a` without a scheme is a path. Elsewhere it is a host. */
+function parse(text: string, { isRequest = true } = {}): Parts | string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for.
   if (/[\u0000-\u001f\u007f]/.test(text)) return 'net/url: invalid control character in URL';
   if (text === '') return 'empty url';
+  if (text === '*') return { scheme: '', host: '', path: text, query: '' };
   if (text.startsWith(':')) return 'missing protocol scheme';
   const [, name = '', rest = ''] = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(.*)$/s.exec(text) ?? [];
   const scheme = name.toLowerCase();
   const [, place = '', query = ''] = /^([^?]*)(?:\?(.*))?$/s.exec(rest) ?? [];
   // The rest of such a URL is opaque: `mailto:a@b.c`.
-  if (!place.startsWith('/')) return scheme === '' ? 'invalid URI for request' : new Url(scheme, '', '', query);
-  const [, authority, path = ''] = (scheme === '' ? undefined : /^\/\/([^/]*)(.*)$/s.exec(place)) ?? [
-    '',
-    undefined,
-    place,
-  ];
+  if (!place.startsWith('/')) return scheme === '' ? 'invalid URI for request' : { scheme, host: '', path: '', query };
+  const [, authority, path = ''] = (scheme === '' && (isRequest || place.startsWith('///'))
+    ? undefined
+    : /^\/\/([^/]*)(.*)$/s.exec(place)) ?? ['', undefined, place];
   const host = authority?.slice(authority.lastIndexOf('@') + 1) ?? '';
   const user = authority?.includes('@') === true ? authority.slice(0, authority.lastIndexOf('@')) : '';
   if (!/^[A-Za-z0-9\-._:~!$&'()*+,;=%@]*$/.test(user)) return 'net/url: invalid userinfo';
   const why = hostProblem(scheme, host) ?? escapeProblem(user) ?? escapeProblem(path);
-  return why ?? new Url(scheme, host, path, query);
+  return why ?? { scheme, host, path, query };
 }
 
 function escapeProblem(text: string): string | undefined {
@@ -71,19 +75,19 @@ function hostProblem(scheme: string, host: string): string | undefined {
   }
   const wrong = escapeProblem(host) ?? /%(?!25)[0-7][0-9A-Fa-f]/.exec(host)?.[0];
   if (wrong !== undefined) return wrong.startsWith('%') ? `invalid URL escape ${goQuoted(wrong)}` : wrong;
-  const [odd] = /[ "<>\\^`{|}]/.exec(host) ?? [];
+  const [odd] = /[ #\\^`{|}]/.exec(host) ?? [];
   return odd === undefined ? undefined : `invalid character ${goQuoted(odd)} in host name`;
 }
 
 function url(text: string): Url {
   const problem = urlProblem(text);
   // The part behind # belongs to no other part.
-  const found = problem === undefined ? parse(text.replace(/#.*$/s, '')) : '';
+  const found = problem === undefined ? parse(text.replace(/#.*$/s, ''), { isRequest: false }) : '';
   if (typeof found === 'string')
     throw new EvaluationError(
       `URL parse error during conversion from string: ${problem ?? `parse ${goQuoted(text)}: ${found}`}`,
     );
-  return found;
+  return new Url(found, text);
 }
 
 /** Escapes the characters that are not allowed in a path. */

@@ -32,7 +32,7 @@ export function expressionWarnings(
   const known = params === undefined ? {} : { params: typeOf(params) };
   const types = matchedKinds(spec.matchConstraints?.resourceRules ?? [], discovery).map((kind) => ({
     kind,
-    environment: policyTypes(spec, { ...known, object: typeOf(kind) }),
+    environment: policyTypes(spec, { ...known, object: typeOf(kind), origin: {} }),
   }));
   return (spec.validations ?? []).flatMap(({ expression, messageExpression = '' }, i) => [
     ...warningOf(expression, `spec.validations[${i}].expression`, types),
