@@ -9,10 +9,11 @@ import { prune } from '../scheme/prune.ts';
 import { finish } from '../scheme/steps.ts';
 import { hasSpace } from '../scheme/unknown-fields.ts';
 import type { Fault } from '../store/unreadable.ts';
+import { uncompilableFields } from './check-expressions.ts';
 
 /** Why Keelson cannot use one key as it is. */
 export interface Problem {
-  readonly problem: 'unreadable' | 'not-served' | 'unknown-fields' | 'changed' | 'invalid';
+  readonly problem: 'unreadable' | 'not-served' | 'unknown-fields' | 'uncompilable' | 'changed' | 'invalid';
   readonly reason: string;
   /** Set if it is unreadable. */
   readonly fault?: Fault;
@@ -34,6 +35,9 @@ export function checkObject(
   if (unknown.length > 0)
     return { problem: 'unknown-fields', reason: 'it can be read, but updates are rejected', fields: unknown };
   const definition = versions.find(({ group, version }) => old.apiVersion === `${group}/${version}`) ?? storage;
+  const broken = uncompilableFields(definition, old);
+  if (broken.length > 0)
+    return { problem: 'uncompilable', reason: 'Keelson cannot compile these CEL expressions', fields: broken };
   const pruned = definition.builtIn ? [] : prune(old, definition.schema);
   if (pruned.length > 0)
     return { problem: 'changed', reason: "an update drops fields that its CRD's schema lacks", fields: pruned };

@@ -107,7 +107,7 @@ async function checkObjects(
   users.writeTo(findings);
   for (const { key, problem, reason, fields = [] } of result.findings) {
     const message = [problem, reason, ...fields].join(': ');
-    if (problem === 'unreadable' || problem === 'unknown-fields') findings.block(key, message);
+    if (['unreadable', 'unknown-fields', 'uncompilable'].includes(problem)) findings.block(key, message);
     else findings.note(key, message);
   }
   return result.objects;
