@@ -4,6 +4,7 @@ import { after, before, describe, it, test } from 'node:test';
 import { CONTROLLER_LIMITS } from '../../../apiserver/controller-runner/limits.ts';
 import { namespaceDefaults } from '../../../apiserver/controllers/namespace-defaults.ts';
 import { cronJobController } from '../../../workloads/controllers/batch/cron-job.ts';
+import { jobController } from '../../../workloads/controllers/batch/job.ts';
 import { ephemeralVolumeController } from '../../../workloads/controllers/storage/ephemeral.ts';
 import {
   claimProtectionController,
@@ -57,6 +58,24 @@ test("a CronJob's orphaned Job forbids another run until it is gone", async (t) 
   await s.remove('job', name);
   await s.change('job', name, ({ metadata }) => delete metadata.finalizers);
   assert.notEqual((await s.get('cronJob', 'cron')).status.active[0].name, name);
+});
+
+test('a suspended Job does not fail by the exit code of a Pod that it has stopped', async (t) => {
+  const s = storageCluster(t, () => [jobController()]);
+  const podFailurePolicy = { rules: [{ action: 'FailJob', onExitCodes: { operator: 'NotIn', values: [42] } }] };
+  await s.create('job', 'work', {
+    spec: { podFailurePolicy, template: pod([], { nodeName: 'a', restartPolicy: 'Never' }) },
+  });
+  await s.lead();
+  await s.change('job', 'work', ({ spec }) => (spec.suspend = true));
+  await s.change('pod', `${s.list('pod')[0].metadata.name}/status`, ({ status }) => {
+    status.phase = 'Failed';
+    status.containerStatuses = [{ name: 'main', state: { terminated: { exitCode: 143 } } }];
+  });
+  assert.deepEqual(
+    (await s.get('job', 'work')).status.conditions.map(({ type }: Body) => type),
+    ['Suspended'],
+  );
 });
 
 test('the root CA is repaired completely, however often a backup overwrites it', async (t) => {

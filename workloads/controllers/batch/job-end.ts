@@ -4,7 +4,7 @@ import { timestamp } from '../../../apiserver/controller-api/calls.ts';
 import { isActive } from '../core/pod-state.ts';
 import { countIndexes } from './job-indexes.ts';
 import { isEnough, verdictOn } from './job-policies.ts';
-import { totals } from './job-tracking.ts';
+import { isTracked, totals } from './job-tracking.ts';
 
 /** When and how a Job ends. Source: pkg/controller/job syncJob. */
 
@@ -71,7 +71,10 @@ function failureOf(
   { status, pods, uncounted, nowMs }: Moment,
 ): readonly [reason: string, message: string] | undefined {
   const { backoffLimit = 6, activeDeadlineSeconds, template, completions = 0, maxFailedIndexes } = job.spec;
-  const failed = pods.filter(({ status: { phase } }) => phase === 'Failed');
+  // A Pod that the Job has stopped, as on suspension, loses its finalizer first. Its exit code is no failure.
+  const failed = pods.filter(
+    (pod) => pod.status.phase === 'Failed' && (isTracked(pod) || !pod.metadata.deletionTimestamp),
+  );
   const verdict = failed.map((pod) => verdictOn(job, pod)).find(({ action }) => action === 'FailJob');
   if (verdict !== undefined) return ['PodFailurePolicy', verdict.message];
   const restarts = pods
