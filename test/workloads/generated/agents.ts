@@ -74,16 +74,20 @@ function statusOf({ spec, status }: Body, behavior: string, address: string | un
 }
 
 function mountVolumes(state: State, { metadata: { name }, status }: Body): readonly Write[] {
-  const names = state
+  const sources = state
     .list('pods')
     .filter((pod) => pod.spec.nodeName === name && !hasEnded(pod))
     .flatMap(({ metadata, spec }) =>
       (spec.volumes ?? []).map((one: Body) => one.persistentVolumeClaim?.claimName ?? `${metadata.name}-${one.name}`),
     )
     .map((claim) => state.get('persistentvolumeclaims', claim)?.spec.volumeName)
-    .flatMap((volume) => state.get('persistentvolumes', volume)?.spec.csi ?? [])
+    .map((volume) => state.get('persistentvolumes', volume)?.spec.csi);
+  // A Pod's disk stays mounted when its claim or volume is deleted.
+  const kept = sources.includes(undefined) ? (status.volumesInUse ?? []) : [];
+  const names = sources
+    .filter(Boolean)
     .map(({ driver, volumeHandle }) => `kubernetes.io/csi/${driver}^${volumeHandle}`);
-  const volumesInUse = [...new Set(names)].sort();
+  const volumesInUse = [...new Set([...kept, ...names])].sort();
   return isDeepStrictEqual(volumesInUse, status.volumesInUse ?? [])
     ? []
     : [patchStatus('nodes', name, { volumesInUse })];

@@ -9,6 +9,8 @@ export const EXCEPTIONS: Readonly<Record<string, (object: Body) => void>> = {
     delete status.conditions?.find(({ type }: Body) => type === 'DisruptionTarget')?.observedGeneration;
     // Whether an attempt has failed depends on a race between the scheduler and the creation or binding of claims.
     if (spec.nodeName === undefined && spec.volumes !== undefined) delete status.conditions;
+    // Upstream makes no attempt while a ResourceClaim is missing. Keelson reports that as the reason.
+    if (spec.nodeName === undefined && spec.resourceClaims !== undefined) delete status.conditions;
     // Version 1.34 nominates no node for a Pod that waits for its volumes.
     if (spec.volumes !== undefined) delete status.nominatedNodeName;
   },

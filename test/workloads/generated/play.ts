@@ -147,6 +147,7 @@ async function settle(
       return settle(pair, players, options);
     }
     await resync(real);
+    quiet = 0;
   }
 }
 

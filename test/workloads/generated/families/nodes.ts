@@ -11,7 +11,7 @@ const HEALTHY = [
 ].map((condition) => ({ ...condition, lastHeartbeatTime: '2019-01-01T00:00:00Z' }));
 
 /** Creates a ready node. Each has its own zone, so that no eviction waits for the zone's rate limit. */
-export function createNode(draw: Draw, number: number, { cpu = 64, taints }: Body = {}): Write {
+export function createNode(draw: Draw, number: number, { cpu = 64, taints, conditions = HEALTHY }: Body = {}): Write {
   const name = draw.scoped(`node${number}`);
   const topology = { [HOSTNAME]: name, 'topology.kubernetes.io/zone': name, rack: draw.scoped(`rack${number % 2}`) };
   return create('nodes', name, {
@@ -22,10 +22,14 @@ export function createNode(draw: Draw, number: number, { cpu = 64, taints }: Bod
     spec: { taints },
     status: {
       capacity: { cpu: String(cpu), memory: `${cpu}Gi`, pods: '110' },
-      conditions: HEALTHY,
+      conditions,
     },
   });
 }
+
+/** Creates the first node again. Upstream remembers the heartbeat of a deleted node, so it needs another. */
+export const registerAgain = (draw: Draw): Write =>
+  createNode(draw, 0, { conditions: HEALTHY.map((one) => ({ ...one, lastHeartbeatTime: '2019-06-01T00:00:00Z' })) });
 
 /** Creates a node and a spare one, which the scheduler avoids. Between equal nodes it would choose at random. */
 export const createNodes = (draw: Draw): readonly Write[] => [

@@ -1,6 +1,6 @@
 /** Disturbances that apply to the objects of any family. */
 import type { Draw } from '../families/draw.ts';
-import { createNode } from '../families/nodes.ts';
+import { registerAgain } from '../families/nodes.ts';
 import { ALL_KINDS, type Body, type Kind } from '../kinds.ts';
 import type { State } from '../state.ts';
 import { create, type Disturbance, patch, remove, type Write } from '../steps.ts';
@@ -85,7 +85,7 @@ const deleteNode: DrawDisturbance = (draw) => {
     plan: (state) => [
       [remove('nodes', draw.scoped('node0'))],
       touch(state, 'deleted'),
-      ...(returns ? [[createNode(draw, 0)]] : []),
+      ...(returns ? [[registerAgain(draw)]] : []),
     ],
   };
 };
