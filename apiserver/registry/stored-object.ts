@@ -105,7 +105,7 @@ function readProtobuf(storage: ResourceDefinition, value: Buffer): StoredObject 
   const unknown: string[] = [];
   const schemaOf = (apiVersion: string, kind: string) =>
     storedVersion(storage, apiVersion, kind).schema ?? storage.schema;
-  const { object, apiVersion, kind } = decodeEnvelope(value, schemaOf, { unknown });
+  const { object, apiVersion, kind } = decodeEnvelope(value, schemaOf, { unknown, isStored: true });
   return { object: upgraded(storage, storedVersion(storage, apiVersion, kind), object), unknown };
 }
 

@@ -185,7 +185,7 @@ export function isNothing(value: Json, property: Schema): boolean {
   if (property.proto?.type === 'raw-json' && property.proto.repeated !== true) return false;
   if (isArray(value)) return value.length === 0;
   if (isObject(value)) return property.proto?.type === 'map' && Object.keys(value).length === 0;
-  if (property.proto?.type === 'bytes') return value === '';
+  if (property.proto?.type === 'bytes') return value === '' && property.unset === undefined;
   if (property.proto?.always !== true) return false;
   // The zero value is the number; an empty name is a name.
   if (property.proto.type === 'int-or-string') return value === 0;

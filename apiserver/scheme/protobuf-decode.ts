@@ -7,6 +7,7 @@ import { parseJson, TextError } from './json-text.ts';
 import { fieldsV1 } from './meta-v1.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import { type PlannedField, planOf } from './protobuf-plan.ts';
+import { formatQuantity, parseQuantity, QUANTITY_FORM } from './quantity.ts';
 import { isRawExtension, keepRawText } from './raw-extension.ts';
 import { type ProtoField, type Schema, shapeOf } from './schema.ts';
 import { findFieldSet } from './shared-field-sets.ts';
@@ -23,6 +24,8 @@ export interface DecodeOptions {
   readonly unknown?: string[];
   /** The limit on the fields and items that are kept. By default there is none. */
   readonly maxValues?: number;
+  /** Keeps a quantity that a request could not have, because kube-apiserver stores larger ones. */
+  readonly isStored?: boolean;
 }
 
 /**
@@ -40,12 +43,14 @@ export function decodeMessage(bytes: Uint8Array, schema: Schema, options: Decode
 }
 
 class MessageReader extends Reader {
+  readonly isStored: boolean;
   readonly #unknown: string[] | undefined;
   readonly #maxValues: number;
   #values = 0;
 
-  constructor(bytes: Uint8Array, { unknown, maxValues = Number.POSITIVE_INFINITY }: DecodeOptions) {
+  constructor(bytes: Uint8Array, { unknown, maxValues = Number.POSITIVE_INFINITY, isStored = false }: DecodeOptions) {
     super(bytes);
+    this.isStored = isStored;
     this.#unknown = unknown;
     this.#maxValues = maxValues;
   }
@@ -138,6 +143,7 @@ function mapEntry(reader: MessageReader, field: PlannedField, object: JsonObject
     return true;
   });
   const entries = (object[field.name] ??= {}) as JsonObject;
+  if (proto.type === 'quantity') entry ??= '0';
   if (entry === undefined) entry = proto.type === 'message' ? {} : proto.type === 'string-list' ? [] : '';
   setOwn(entries, key, entry);
 }
@@ -181,7 +187,7 @@ function value(reader: MessageReader, proto: ProtoField, schema: Schema): Json {
     case 'int-or-string':
       return intOrString(reader);
     case 'quantity':
-      return singleText(reader);
+      return quantity(reader);
     case 'duration':
       return duration(reader);
     case 'json-schema-or-bool':
@@ -209,6 +215,8 @@ const THIRD = (3 << 3) | DELIMITED;
 /** The years 9999 and 0, the last and the first that RFC 3339 can represent. */
 const MAX_SECONDS = 253402300799;
 const MIN_SECONDS = -62167219200;
+/** Go's zero time, which is the same as no time. */
+const ZERO_SECONDS = -62135596800;
 
 /** Timestamp: seconds = 1, nanos = 2. The empty message is an unset time. */
 function timestamp(reader: MessageReader, micro: boolean): Json {
@@ -221,6 +229,7 @@ function timestamp(reader: MessageReader, micro: boolean): Json {
     return true;
   });
   if (seconds === undefined && nanos === 0) return null;
+  if (seconds === ZERO_SECONDS && (!micro || nanos < 1000)) return null;
   seconds ??= 0;
   if (seconds > MAX_SECONDS || seconds < MIN_SECONDS) throw new ProtobufError('timestamp is out of range');
   const whole = new Date(seconds * 1000).toISOString().slice(0, 19);
@@ -273,14 +282,17 @@ function intOrString(reader: MessageReader): Json {
   return isText ? text : number;
 }
 
-function singleText(reader: MessageReader): Json {
-  let text = '';
+function quantity(reader: MessageReader): Json {
+  let text = '0';
   nested(reader, (tag) => {
     if (tag !== FIRST) return false;
     text = reader.text();
     return true;
   });
-  return text;
+  const parsed = parseQuantity(text);
+  if (parsed !== undefined) return formatQuantity(parsed);
+  if (reader.isStored) return text;
+  throw new ProtobufError(QUANTITY_FORM);
 }
 
 /** duration = 1, nanoseconds; in JSON as Go writes durations. */

@@ -37,6 +37,7 @@ function zeroOf(proto: ProtoField): Json {
     case 'int32':
     case 'int64':
     case 'double':
+    case 'quantity':
       return 0;
     case 'message':
       return {};

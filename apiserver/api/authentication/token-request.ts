@@ -18,13 +18,14 @@ export const tokenRequestSpec = shape(
   'Specifies the audiences, lifetime and bound object of a token.',
   {
     audiences: list(1, 'string', 'Intended audiences of the token. Defaults to the audiences of the API server.', {
+      written: true,
       listType: 'atomic',
     }),
     expirationSeconds: int64(
       4,
       'Requested lifetime of the token in seconds, at least 600; default 3600. ' +
         'The server may issue a different lifetime, so check `status.expirationTimestamp`.',
-      { optional: true },
+      { optional: true, written: true },
     ),
     boundObjectRef: message(
       3,
@@ -44,7 +45,7 @@ export const tokenRequestStatus = shape(
   'io.k8s.api.authentication.v1.TokenRequestStatus',
   'Result of a TokenRequest.',
   {
-    token: text(1, 'Issued bearer token.', { default: '' }),
+    token: text(1, 'Issued bearer token.', { written: true, default: '' }),
     expirationTimestamp: time(2, 'Time at which the token expires.'),
   },
 );

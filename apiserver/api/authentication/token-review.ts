@@ -5,7 +5,7 @@ import { defineReview, type ReviewHandler } from '../review.ts';
 import { userInfo } from './user-info.ts';
 
 export const tokenReviewSpec = shape('io.k8s.api.authentication.v1.TokenReviewSpec', 'Input of a TokenReview.', {
-  token: text(1, 'Bearer token to authenticate.', { required: true }),
+  token: text(1, 'Bearer token to authenticate.', { required: true, omitted: true }),
   audiences: list(
     2,
     'string',

@@ -62,6 +62,7 @@ export const roleRef = shape(
   'Reference to the role that a binding grants.',
   {
     apiGroup: text(1, 'API group of the role. Defaults to `rbac.authorization.k8s.io`, the only allowed value.', {
+      written: true,
       default: '',
     }),
     kind: text(2, 'Kind of the role: Role or ClusterRole.', { required: true }),

@@ -16,14 +16,11 @@ const numbered = (from: Schema, numbers: Readonly<Record<string, number>>): Reco
 const request = shape('io.k8s.api.resource.v1beta1.DeviceRequest', '', {
   name: text(1, ''),
   ...numbered(exactDeviceRequest, { selectors: 3, allocationMode: 4, count: 5, adminAccess: 6 }),
-  ...numbered(exactDeviceRequest, { tolerations: 8, capacity: 9 }),
+  ...numbered(exactDeviceRequest, { tolerations: 8, capacity: 9, derivedAttributes: 10 }),
   deviceClassName: text(2, ''),
   firstAvailable: list(
     7,
-    revised(deviceSubRequest, '', {
-      ...numbered(deviceSubRequest, { tolerations: 7, capacity: 8 }),
-      derivedAttributes: undefined,
-    }),
+    revised(deviceSubRequest, '', numbered(deviceSubRequest, { tolerations: 7, capacity: 8, derivedAttributes: 9 })),
     '',
   ),
 });
@@ -47,7 +44,11 @@ export const claimV1beta1 = (current: Schema, path: 'spec' | 'spec.spec'): Store
 const basicDevice = shape('io.k8s.api.resource.v1beta1.BasicDevice', '', {
   ...numbered(device, { attributes: 1, capacity: 2, consumesCounters: 3, nodeName: 4, nodeSelector: 5, allNodes: 6 }),
   ...numbered(device, { taints: 7, bindsToNode: 8, bindingConditions: 9, bindingFailureConditions: 10 }),
-  ...numbered(device, { allowMultipleAllocations: 11, nodeAllocatableResourceMappings: 12 }),
+  ...numbered(device, {
+    allowMultipleAllocations: 11,
+    nodeAllocatableResourceMappings: 12,
+    nodeAllocatableResources: 14,
+  }),
 });
 
 function sliceWith(basic: Schema): Schema {
