@@ -202,7 +202,7 @@ const OTHER_GATES = {
     '--.': 'InPlacePodVerticalScalingAllocatedStatus InTreePluginPortworxUnregister',
     '--F': 'GitRepoVolumeDriver SeparateCacheWatchRPC',
     '--T': 'NodeLogQuery',
-    '-F': 'AllowOverwriteTerminationGracePeriodSeconds',
+    '-FFF.': 'AllowOverwriteTerminationGracePeriodSeconds',
     '.+': 'InOrderInformersBatchProcess OpportunisticBatching',
     '.-': 'ChangeContainerStatusOnKubeletRestart CloudControllerManagerWatchBasedRoutesReconciliation',
     '..+': `AllowServiceExternalIPs AtomicFIFO ClientsAllowCARotation ClientsAllowTLSCacheGC DeclarativeValidationBeta

@@ -85,7 +85,7 @@ export interface Schema extends Availability {
   readonly unset?: Json;
   /** Replaces `unset` and `default` on a property with `since` or `until`. Only the releases that have it fill it in. */
   readonly whereServed?: Pick<Schema, 'unset' | 'default'>;
-  /** Settings of a built-in shape or property that replace the others in the OpenAPI documents of later releases. */
+  /** Settings of a built-in shape or property that replace the others in later releases. */
   readonly later?: { readonly since: Release } & Pick<Schema, 'name' | 'enum' | 'required'>;
   readonly go?: GoField;
 }

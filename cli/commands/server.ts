@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { NEWEST_RELEASE } from '../../apiserver/scheme/releases.ts';
+import { SETUP_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
@@ -25,7 +25,7 @@ export function serverCommand(exit: (code: number) => void): Command {
     'after',
     `
 Examples:
-  keelson server --init --emulated-version ${NEWEST_RELEASE}
+  keelson server --init --emulated-version ${SETUP_RELEASE}
   keelson server --join https://10.0.0.1:6443 --token TOKEN
   keelson server --adopt /etc/kubernetes
   keelson server --data-dir ./keelson

@@ -80,6 +80,21 @@ describe('the controllers of Kubernetes 1.38', () => {
     await cluster.until(`${PODS}/part-2`, (pod) => pod?.spec.containers[0].image === 'new', 'the last Pod is updated');
   });
 
+  it('deletes a surplus Pod although a missing one cannot be created', async () => {
+    const set = await startSet('full', { podManagementPolicy: 'Parallel', updateStrategy: { type: 'OnDelete' } });
+    await cluster.patch(set, {
+      spec: { ordinals: { start: 1 }, template: { spec: { priorityClassName: 'missing' } } },
+    });
+    await gone('full-0');
+    await cluster.remove(set);
+  });
+
+  it('does not adopt a Pod whose number has a leading zero', async () => {
+    await cluster.create(PODS, { metadata: { name: 'web-01', labels: { app: 'web' } }, spec: specOf({}) });
+    await startSet('web', {});
+    assert.equal((await cluster.get(`${PODS}/web-01`)).metadata.ownerReferences, undefined);
+  });
+
   it('preempts for a deferred resize, unless the node forbids it', async () => {
     const nodeName = 'node-1';
     const forbid = (podPreemptionPolicy: object | null) =>
@@ -101,6 +116,21 @@ describe('the controllers of Kubernetes 1.38', () => {
     assert.equal(conditionOf(resized, 'SchedulerEvaluationCompleted'), undefined);
     await cluster.patch(`${PODS}/small/resize`, { spec: sized(9) });
     await reported('preemption cannot free enough');
+  });
+
+  it('spares a Pod whose budget has an empty selector', async () => {
+    const nodeName = 'node-2';
+    const budgets = '/apis/policy/v1/namespaces/kube-public/poddisruptionbudgets';
+    await cluster.create('/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'middle' }, value: 1 });
+    await run('victim', { ...sized(7), nodeName, priorityClassName: 'middle' });
+    await cluster.create('/api/v1/namespaces/kube-public/pods', {
+      metadata: { name: 'spared' },
+      spec: { ...sized(7), nodeName },
+    });
+    await cluster.create(budgets, { metadata: { name: 'all' }, spec: { selector: {}, minAvailable: 1 } });
+    await cluster.until(`${budgets}/all`, ({ status }) => status.currentHealthy === 1, 'the budget has its Pod');
+    await run('urgent', { ...sized(7), nodeSelector: { [HOST]: nodeName }, priorityClassName: 'high' });
+    await gone('victim');
   });
 
   it('hands a deferred resize that fits back to the kubelet', async () => {

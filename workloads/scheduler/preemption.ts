@@ -1,11 +1,13 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import type { PodDisruptionBudget } from '../../apiserver/api/policy/pod-disruption-budget.ts';
+import { type Features, isAvailable } from '../../apiserver/scheme/features.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { type PodRequirements, type Refusal, refusalOf } from './filters.ts';
 import type { NodeInfo } from './node-info.ts';
+import { isEmpty } from './topology.ts';
 
 /** The reason recorded on a preempted Pod. */
 export const PREEMPTED = 'PreemptionByScheduler';
@@ -62,7 +64,10 @@ export function leastEviction(
   return best;
 }
 
-type Budgets = readonly PodDisruptionBudget[];
+interface Budgets {
+  readonly all: readonly PodDisruptionBudget[];
+  readonly features: Features;
+}
 
 interface Candidate {
   readonly nodeInfo: NodeInfo;
@@ -107,14 +112,17 @@ export function evictionOn(
 }
 
 /** Returns the Pods whose eviction would break a budget, when those before them have gone. */
-function keptByBudgets(pods: readonly Pod[], budgets: Budgets): ReadonlySet<Pod> {
-  const left = new Map(budgets.map((budget) => [budget, budget.status.disruptionsAllowed ?? 0]));
+function keptByBudgets(pods: readonly Pod[], { all, features }: Budgets): ReadonlySet<Pod> {
+  // As in kube-scheduler of these releases, a budget needs a selector, and a Pod needs labels.
+  const needsLabels = isAvailable(features, { until: '1.37' });
+  const left = new Map(all.map((budget) => [budget, budget.status.disruptionsAllowed ?? 0]));
   const kept = new Set<Pod>();
   for (const pod of pods) {
     const { namespace, name = '', labels } = pod.metadata;
     for (const [budget, allowed] of left) {
       const { metadata, spec, status } = budget;
       if (metadata.namespace !== namespace || !selects(spec.selector, labels)) continue;
+      if (needsLabels && (labels === undefined || isEmpty(spec.selector))) continue;
       if (ownOf(status.disruptedPods ?? {}, name) !== undefined) continue;
       left.set(budget, allowed - 1);
       if (allowed <= 0) kept.add(pod);

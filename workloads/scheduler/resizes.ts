@@ -40,7 +40,8 @@ export async function evaluateResize(tools: Tools, view: ClusterView, pod: Pod):
   if (fits()) return markEvaluated(tools, pod);
   if (hasLeavingVictims(nodeInfo, pod)) return;
   const mayPreempt = pod.spec.preemptionPolicy !== 'Never';
-  const eviction = mayPreempt ? evictionOn(view, pod, { nodeInfo, budgets: tools.list(budgetShape), fits }) : undefined;
+  const budgets = { all: tools.list(budgetShape), features: tools.features };
+  const eviction = mayPreempt ? evictionOn(view, pod, { nodeInfo, budgets, fits }) : undefined;
   if (eviction !== undefined) return preempt(tools, pod, eviction);
   report(`the new size does not fit on node ${nodeInfo.name}, and preemption cannot free enough`);
 }

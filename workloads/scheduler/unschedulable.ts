@@ -29,7 +29,8 @@ export async function refuse(
 ): Promise<void> {
   const { pod } = requirements;
   if (awaitsVictims(view, pod, refusals)) return;
-  const eviction = leastEviction(view, requirements, { refusals, budgets: tools.list(budgetShape) });
+  const budgets = { all: tools.list(budgetShape), features: tools.features };
+  const eviction = leastEviction(view, requirements, { refusals, budgets });
   const message = textOf(requirements, refusals, eviction !== undefined) + placementText(tools, eviction);
   // It may still be nominated for a node that another Pod has taken.
   const isNews = !isReported(pod, message) || Boolean(pod.status.nominatedNodeName);

@@ -1,4 +1,5 @@
 import { formatQuantity, parseQuantity } from '../../scheme/quantity.ts';
+import { serves } from '../gates/serving.ts';
 import type { Pod, PodStatus } from './pod.ts';
 import type { Container } from './pod-spec/containers.ts';
 import { dropInitContainerAnnotations, setPodSpecDefaults } from './pod-spec/defaults.ts';
@@ -49,9 +50,11 @@ export function derivePodResources(spec: PodSpec): void {
   deriveRequests(spec);
   const { resources } = spec;
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])];
+  const isUnlimited = (limit: string | undefined): boolean =>
+    limit === undefined || (limit === '0' && serves({ since: '1.38' }));
   for (const [name, sum] of amountsOfContainers(spec, 'limits')) {
     const request = isPodResource(name) ? resources.requests?.[name] : undefined;
-    if (request === undefined || containers.some((one) => one.resources.limits?.[name] === undefined)) continue;
+    if (request === undefined || containers.some((one) => isUnlimited(one.resources.limits?.[name]))) continue;
     resources.limits ??= {};
     resources.limits[name] ??= (parseQuantity(request)?.nanos ?? 0n) > sum.nanos ? request : formatQuantity(sum);
   }

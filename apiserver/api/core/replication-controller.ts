@@ -6,6 +6,7 @@ import { validateStatusCounts } from '../apps/status-counts.ts';
 import { scaleOf } from '../autoscaling/scale.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
+import { serves } from '../gates/serving.ts';
 import { selectorText, selects } from '../meta/label-selector.ts';
 import { nameWithAnyPrefix, nonNegative } from '../meta/rules.ts';
 import { setPodTemplateDefaults } from './pod-spec/defaults.ts';
@@ -123,11 +124,13 @@ export const replicationControllers = defineKind(replicationController, {
   fieldSelectors: { 'status.replicas': ({ status }) => String(status.replicas) },
   defaults: setDefaults,
   validate: validateReplicationController,
-  // On updates kube-apiserver warns of the old template, by mistake.
-  warnings: ({ metadata, spec: { template } }, old) =>
-    old !== undefined || template === undefined
-      ? []
-      : [...podNameWarnings(metadata), ...podTemplateWarnings(template, undefined, 'spec.template')],
+  warnings: ({ metadata, spec: { template } }, old) => {
+    if (template === undefined) return [];
+    const ofTemplate = podTemplateWarnings(template, old?.spec.template, 'spec.template');
+    if (old === undefined) return [...podNameWarnings(metadata), ...ofTemplate];
+    // Earlier releases warn of the old template, by mistake.
+    return serves({ since: '1.38' }) && metadata.generation !== old.metadata.generation ? ofTemplate : [];
+  },
   columns: [
     nameColumn,
     column('Desired', 'Desired number of Pods.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),

@@ -98,7 +98,7 @@ export function validatePoolName(name: string, field: string): readonly FieldErr
 }
 
 /** Returns the error for a value that releases before 1.38 accept, and that stored objects may therefore have. */
-const newlyRejected = (error: FieldError): readonly FieldError[] =>
+export const newlyRejected = (error: FieldError): readonly FieldError[] =>
   serves({ since: '1.38' }) ? [ratcheted(error)] : [];
 
 const IDENTIFIER_TEXT =

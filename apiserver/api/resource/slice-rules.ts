@@ -25,6 +25,7 @@ import type {
   ResourceSliceSpec,
 } from './resource-slice.ts';
 import {
+  newlyRejected,
   validateAmount,
   validateAttributeName,
   validateBindingConditions,
@@ -234,10 +235,15 @@ const textError = (value: string, field: string): readonly FieldError[] =>
 
 const versionErrors = (value: string, field: string): readonly FieldError[] => [
   ...(value.length <= 4 * LIMITS.valueBytes && VERSION.test(value)
-    ? []
+    ? largeNumberErrors(value, field)
     : [fieldInvalid(field, value, 'must be a string compatible with semver.org spec 2.0.0')]),
   ...textError(value, field),
 ];
+
+function largeNumberErrors(version: string, field: string): readonly FieldError[] {
+  const isTooLarge = version.split(/[.+-]/, 3).some((part) => BigInt(part) > BigInt(MAX_INT64));
+  return isTooLarge ? newlyRejected(fieldInvalid(field, version, `its numbers must not exceed ${MAX_INT64}`)) : [];
+}
 
 function validateCapacity(capacity: DeviceCapacity, field: string, shared: boolean): readonly FieldError[] {
   const { value, requestPolicy: policy } = capacity;

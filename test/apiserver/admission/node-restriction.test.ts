@@ -134,6 +134,7 @@ const rows: readonly Row[] = [
   ['CREATE serviceaccounts/token a/other', token(bound, 'registry'), undefined, /not authorized to request tokens/],
   ['CREATE serviceaccounts/token a/robot', token(bound, 'web', 'sts'), undefined, /0 or 1 audiences/],
   ['CREATE serviceaccounts/token a/robot', token({ ...bound, name: 'early' }), undefined, /error validating audience/],
+  ['CREATE serviceaccounts/token a/robot', token({ ...bound, name: 'early' }, 'registry'), undefined, undefined],
   ['CREATE pods a/p', mirror({}, { volumes: [{ csi: { driver: 'd' } }] }), undefined, /reference csidrivers/],
   ['CREATE pods a/p', mirror({}, { volumes: [{ glusterfs: {} }] }), undefined, /reference endpoints/],
   [

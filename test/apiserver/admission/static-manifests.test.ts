@@ -9,6 +9,7 @@ import { parseStaticManifests } from '../../../apiserver/admission/configuration
 import { DEFAULT_ADMISSION_SETTINGS } from '../../../apiserver/admission/services.ts';
 import { featuresOf } from '../../../apiserver/scheme/features.ts';
 import { readStaticManifests } from '../../../config/apiserver/static-manifests.ts';
+import { eventually } from '../../kit/process.ts';
 import { startWholeServer } from '../kit/server.ts';
 import { startWebhook } from '../kit/webhook.ts';
 
@@ -114,3 +115,49 @@ test('static webhooks and policies also guard the objects that configure admissi
   manifests.objects = parseStaticManifests([]);
   assert.equal((await server.send('DELETE', `${path}/good`)).code, 200);
 });
+
+for (const [staticOrder, expected] of [
+  ['StaticFirst', 'file a b'],
+  ['ByName', 'a file b'],
+  ['StaticLast', 'a b file'],
+])
+  test(`${staticOrder} calls the mutating webhooks in the order ${expected}`, async (t) => {
+    let calls: string[] = [];
+    const configurationOf = async (name: string) => {
+      const webhook = await startWebhook(({ body }, out) => {
+        const { apiVersion, kind, request } = JSON.parse(body);
+        calls.push(name);
+        out.end(JSON.stringify({ apiVersion, kind, response: { uid: request.uid, allowed: true } }));
+      });
+      t.after(() => webhook.close());
+      const [one] = webhooksAt({ url: webhook.url, caBundle: btoa(webhook.caPem) }).webhooks;
+      const rules = [{ ...rule('CREATE'), apiGroups: [''], resources: ['secrets'] }];
+      return { ...head('MutatingWebhookConfiguration'), webhooks: [{ ...one, rules }] };
+    };
+    const staticManifestsDir = mkdtempSync(join(tmpdir(), 'manifests-'));
+    t.after(() => rmSync(staticManifestsDir, { recursive: true }));
+    writeFileSync(join(staticManifestsDir, 'a.yaml'), textOf([await configurationOf('file')]));
+    const apiVersion = 'apiserver.config.k8s.io/v1';
+    const configuration = { apiVersion, kind: 'WebhookAdmissionConfiguration', staticManifestsDir, staticOrder };
+    const file = {
+      apiVersion,
+      kind: 'AdmissionConfiguration',
+      plugins: [{ name: 'MutatingAdmissionWebhook', configuration }],
+    };
+    const plugins = readAdmissionConfiguration('/admission.yaml', () => JSON.stringify(file));
+    const features = featuresOf('1.38');
+    const settings = { ...DEFAULT_ADMISSION_SETTINGS, plugins, manifests: readStaticManifests(plugins, features) };
+    const server = await startWholeServer({ tuning: { features }, admission: { enable: [], disable: [], settings } });
+    t.after(() => server.close());
+    for (const name of ['b', 'a'])
+      await server.send('POST', `/apis/${GROUP}/v1/mutatingwebhookconfigurations`, {
+        ...(await configurationOf(name)),
+        metadata: { name },
+      });
+    const callAll = async () => {
+      calls = [];
+      await server.send('POST', '/api/v1/namespaces/default/secrets?dryRun=All', { metadata: { name: 'a' } });
+      return calls.length === 3 ? calls.join(' ') : undefined;
+    };
+    assert.equal(await eventually('all are called', callAll, { timeoutMs: 30_000 }), expected);
+  });

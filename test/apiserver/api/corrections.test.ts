@@ -3,6 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import { quotaRulesOf } from '../../../apiserver/api/core/quota-usage.ts';
 import { featuresOf } from '../../../apiserver/scheme/features.ts';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -16,7 +17,11 @@ describe('the corrections of later releases, in the oldest one', () => {
   const kv = new MemoryKv();
   let server: WholeServer;
   before(async () => {
-    const features = featuresOf(RELEASES[0], { DRAConsumableCapacity: true, ImageVolume: true });
+    const features = featuresOf(RELEASES[0], {
+      DRAConsumableCapacity: true,
+      DRAPartitionableDevices: true,
+      ImageVolume: true,
+    });
     server = await startWholeServer({ kv, tuning: { features } });
   });
   after(() => server.close());
@@ -89,6 +94,41 @@ describe('the corrections of later releases, in the oldest one', () => {
     await server.send('POST', path, { metadata: { name: 'a' }, spec });
     const status = { attachError: { message: 'x'.repeat(1025) } };
     assert.match((await server.send('PATCH', `${path}/a/status`, { status }, MERGE)).body.message, /1024 bytes/);
+  });
+
+  it('rejects a device whose node selector has several terms', async () => {
+    const term = { matchExpressions: [{ key: 'a', operator: 'Exists' }] };
+    const devices = [{ name: 'd', nodeSelector: { nodeSelectorTerms: [term, term] } }];
+    const spec = { driver: 'a.io', pool: { name: 'p', resourceSliceCount: 1 }, perDeviceNodeSelection: true, devices };
+    const response = await server.send('POST', '/apis/resource.k8s.io/v1/resourceslices', {
+      metadata: { name: 'terms' },
+      spec,
+    });
+    assert.deepEqual(fieldsOf(response), ['spec.devices[0].nodeSelector.nodeSelectorTerms']);
+  });
+
+  it('holds only the amounts that an update changes to a LimitRange', async () => {
+    const home = '/api/v1/namespaces/limited';
+    const metadata = { name: 'limited' };
+    const sized = (cpu: string, memory: string) => ({
+      containers: [{ ...containers[0], resources: { requests: { cpu, memory } } }],
+    });
+    const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } };
+    await server.send('POST', '/api/v1/namespaces', { metadata });
+    await server.send('POST', `${home}/serviceaccounts`, { metadata: { name: 'default' } });
+    await server.send('POST', `${home}/pods`, { metadata, spec: sized('1', '1Gi') });
+    await server.send('POST', `${home}/persistentvolumeclaims`, { metadata, spec: claim });
+    const limits = [
+      { type: 'Container', min: { cpu: '3' } },
+      { type: 'PersistentVolumeClaim', min: { storage: '3' } },
+    ];
+    await server.send('POST', `${home}/limitranges`, { metadata, spec: { limits } });
+    const patch = async (path: string, change: object) =>
+      (await server.send('PATCH', `${home}/${path}?dryRun=All`, change, MERGE)).code;
+    const resize = (cpu: string) => patch('pods/limited/resize', { spec: sized(cpu, '2Gi') });
+    await eventually('the range applies', async () => (await resize('2')) === 403 || undefined, { timeoutMs: 30_000 });
+    assert.equal(await resize('1'), 200);
+    assert.equal(await patch('persistentvolumeclaims/limited', { metadata: { labels: { a: 'b' } } }), 200);
   });
 
   it('charges a Pod that moves CPU from one container to another only once', () => {

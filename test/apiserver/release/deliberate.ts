@@ -8,7 +8,8 @@ export const DELIBERATE: readonly (readonly [line: RegExp, reason: string])[] = 
     anyOf(
       'excess flag kube-apiserver --',
       `alsologtostderr apiserver-count audit-webhook-batch-initial-backoff default-watch-cache-size insecure-bind-address
-      insecure-port kubelet-port kubelet-read-only-port logtostderr min-compatibility-version tls-curve-preferences`,
+      insecure-port kubelet-port kubelet-read-only-port logtostderr min-compatibility-version tls-curve-preferences
+      enable-endpoint-load-metrics storage-compression-config watch-cache-max-events`,
       ' ',
     ),
     'the flags of all releases are accepted, also those that the help hides',

@@ -55,6 +55,16 @@ describe('how many replicas a load needs', () => {
   ] as const)
     it(what, () => assert.equal(propose(three, cpu), wanted));
 
+  it("a Pod's overhead does not count as its request", () => {
+    const more = { resources: { requests: { cpu: '1' } }, overhead: { cpu: '1' } };
+    const pods = three.map((one) => ({ ...one, spec: { ...one.spec, ...more } }));
+    assert.equal(propose(pods, [1000, 1000, 1000]), 6);
+  });
+
+  it('a usage whose sum exceeds 64 bits scales up', () => {
+    assert.ok(propose(three, [9e18, 9e18, 9e18]) >= 2 ** 31 - 1);
+  });
+
   it('starting Pods count as idle when scaling up', () => {
     const pods = [...three.slice(1), pod('new', '1', { phase: 'Pending', ready: 'False' })];
     assert.equal(propose(pods, [1000, 1000, undefined]), 4);
@@ -65,12 +75,6 @@ describe('how many replicas a load needs', () => {
     assert.equal(propose(three, [1000, 1000, 1000], Date.parse('2026-01-01T11:00:25Z')), 6);
     const brief = { ...autoscaling, startingMs: 20_000 };
     assert.equal(propose(three, [1000, 1000, 1000], Date.parse('2026-01-01T11:00:24Z'), brief), 6);
-  });
-
-  it('Pod-level requests count with the overhead', () => {
-    const one = pod('a', '1');
-    Object.assign(one.spec, { resources: { requests: { cpu: '1' } }, overhead: { cpu: '1' } });
-    assert.equal(propose([one], [1000]), 1);
   });
 
   it('a utilization target needs resource requests', () => {

@@ -93,6 +93,7 @@ describe('a NoExecute taint of a device', { timeout: 120_000, concurrency: true 
     await run('a', 'ended', [{ ...TAINT, operator: 'Exists', tolerationSeconds: 60 }]);
     await run('a', 'waiting', [{ ...TAINT, operator: 'Exists', tolerationSeconds: 3_600 }]);
     await run('a', 'tolerant', [{ ...TAINT, operator: 'Exists' }]);
+    await run('a', 'any-effect', [{ operator: 'Exists' }]);
     await run('other', 'unrelated');
     await addRule('no-selector', { taint: TAINT });
     const timeAdded = `${new Date(Date.now() - 120_000).toISOString().slice(0, 19)}Z`;

@@ -160,7 +160,10 @@ test('preemption takes the Pods that started last, as their kubelets report afte
   const urgent = pod('', { ...asking({ cpu: '10' }), priority: 9 });
   const requirements = requirementsOf(view, urgent, { labelsOf, volumes });
   assert.equal(
-    leastEviction(view, requirements, { ...filterNodes(view, requirements), budgets: [] })?.nodeInfo.name,
+    leastEviction(view, requirements, {
+      ...filterNodes(view, requirements),
+      budgets: { all: [], features: DEFAULT_FEATURES },
+    })?.nodeInfo.name,
     'b',
   );
 });

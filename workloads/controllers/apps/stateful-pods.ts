@@ -19,7 +19,7 @@ const POD_INDEX = 'apps.kubernetes.io/pod-index';
 export function ordinalOf({ metadata }: StatefulSet, { metadata: { name = '' } }: Pod): number {
   const prefix = `${metadata.name}-`;
   const rest = name.startsWith(prefix) ? name.slice(prefix.length) : '';
-  return /^\d{1,10}$/.test(rest) ? Number(rest) : -1;
+  return /^(?:0|[1-9]\d{0,9})$/.test(rest) ? Number(rest) : -1;
 }
 
 /** Creates the Pod with this number and the claims that it lacks. */
