@@ -34,7 +34,7 @@ export class Deployment {
   /** Returns every state of the observer's cache so far. */
   caches(): readonly Values[] {
     assert.equal(this.#observer.child.exitCode, null, 'the observer has exited');
-    return reportsOf(this.#observer).flatMap(({ cache }) => cache ?? []);
+    return reportsOf(this.#observer).flatMap(({ cache }) => (cache === undefined ? [] : [cache]));
   }
 
   /** Returns the terms in the order of their ends. */

@@ -185,3 +185,16 @@ describe('detaching', () => {
     assert.deepEqual([s.list('attachment'), s.list('node')], before);
   });
 });
+
+it('a Pod keeps its disk on a failed node, although the volume was deleted by force', async (t) => {
+  const s = await start(t);
+  await run(s, 'db', 'a');
+  await confirm(s);
+  await setMounted(s, [ID]);
+  await s.change('pv', 'data', ({ metadata }) => (metadata.finalizers = []));
+  await s.remove('pv', 'data');
+  await fail(s);
+  assert.equal(await holdersAfter(s, 400), 'a');
+  await s.remove('pod', 'db');
+  assert.equal(await holdersAfter(s, 400), '');
+});

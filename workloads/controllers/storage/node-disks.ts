@@ -25,6 +25,8 @@ interface Shared {
 interface Observed {
   readonly node: Node | undefined;
   readonly wanted: ReadonlyMap<string, WantedDisk>;
+  /** False while a Pod's claim or volume is missing, so that the Pod may be using any disk. */
+  readonly isComplete: boolean;
   /** The disks in `status.volumesAttached`, which the kubelet may mount. */
   readonly listed: ReadonlySet<string>;
   /** The disks that are or may be attached. A direct one has no VolumeAttachment. */
@@ -119,13 +121,13 @@ export class NodeDisks {
     }
     const unwanted = [...held.keys()].filter((id) => !wanted.has(id) && !held.get(id)?.metadata.deletionTimestamp);
     this.#unwantedSinceMs = new Map(unwanted.map((id) => [id, this.#unwantedSinceMs.get(id) ?? tools.clock.nowMs()]));
-    return { node, wanted, listed, held };
+    return { node, wanted, isComplete, listed, held };
   }
 
   /** Returns the unneeded disks that are unmounted, or whose node is taken for dead. */
-  #detachable(tools: Tools, { node }: Observed): ReadonlySet<string> {
+  #detachable(tools: Tools, { node, isComplete }: Observed): ReadonlySet<string> {
     const isShutDown = node?.spec.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service');
-    const mayForce = this.#shared.forcesDetach && (node === undefined || !isNodeReady(node));
+    const mayForce = this.#shared.forcesDetach && isComplete && (node === undefined || !isNodeReady(node));
     const detachable = new Set<string>();
     for (const [id, sinceMs] of this.#unwantedSinceMs) {
       const leftMs = sinceMs + WORKLOAD_LIMITS.unmountMs - tools.clock.nowMs();
