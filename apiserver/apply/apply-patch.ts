@@ -86,7 +86,7 @@ function* applyOnce(
   patch: KubeObject,
   { manager, time }: Applier,
 ): Steps<Applied> {
-  const managers = yield* fitToSchema(kind, stored, live);
+  const managers = yield* fitToSchema(kind, stored, live, rejectMissingVersion);
   const { apiVersion, subresource } = kind;
   const id: ManagerId = { manager, operation: 'Apply', apiVersion, subresource };
   const last = managers.find((other) => isSameManager(other, id));
@@ -108,4 +108,9 @@ function* applyOnce(
   const fields: FieldSet = withoutUnmanagedFields(stated);
   const after = withManager(change.managers, { ...applying, time: isUnchanged ? last?.time : time, fields });
   return { object: { ...object, metadata: { ...object.metadata } }, managers: after, conflicts: change.conflicts };
+}
+
+/** As in Kubernetes, a migration must clean up the managers of a version before it removes that from the CRD. */
+function rejectMissingVersion(apiVersion: string): never {
+  throw new ApiError(500, '', `request to convert CR to an invalid group/version: ${apiVersion}`);
 }

@@ -24,7 +24,8 @@ export const merge = (schema: Schema, live: JsonObject, patch: JsonObject): Json
 function mergeValues(schema: Schema, live: Json | undefined, patch: Json | undefined): Json | undefined {
   if (patch === undefined) return live;
   const form = formOf(patch) ?? formOf(live) ?? formBySchema(schema);
-  if (live === undefined || isAtomic(schema, form) || (isBare(live) && isBare(patch))) return patch;
+  if (live === undefined || formOf(live) !== form || isAtomic(schema, form) || (isBare(live) && isBare(patch)))
+    return patch;
   return form === 'map' ? mergeMaps(schema, live, patch) : mergeLists(schema, live, patch);
 }
 

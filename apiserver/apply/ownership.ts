@@ -96,6 +96,7 @@ export function* fitToSchema(
   kind: ManagedKind,
   managers: readonly Manager[],
   live: KubeObject,
+  onMissingVersion?: (apiVersion: string) => void,
 ): Steps<readonly Manager[]> {
   if (!kind.schemaChanges) return managers;
   const schemas = new Map<string, Schema | undefined>([[kind.apiVersion, kind.schema]]);
@@ -104,6 +105,7 @@ export function* fitToSchema(
     const { apiVersion } = manager;
     if (!schemas.has(apiVersion)) schemas.set(apiVersion, kind.inVersion(live, apiVersion)?.schema);
     const schema = schemas.get(apiVersion);
+    if (schema === undefined) onMissingVersion?.(apiVersion);
     const fields = schema === undefined ? manager.fields : fitted(schema, manager.fields);
     fit.push(fields === manager.fields ? manager : withFields(manager, fields));
     yield;

@@ -36,10 +36,14 @@ function fromList(schema: Schema, list: readonly Json[], fields: FieldSet): Json
     const element = itemElement(schema, keys, item);
     if (hasMember(fields, element)) continue;
     const inner = below(fields, element);
-    kept.push(isEmpty(inner) ? item : removeFrom(itemSchema(schema), item, inner));
+    kept.push(isEmpty(inner) ? item : (removeFrom(itemSchema(schema), item, inner) ?? keysOnly(item, keys)));
   }
   return kept.length > 0 ? kept : null;
 }
+
+/** An item that has a manager keeps its keys when it loses all fields. kube-apiserver fails on it. */
+const keysOnly = (item: Json, keys: readonly string[]): JsonObject =>
+  Object.fromEntries(Object.entries(item ?? {}).filter(([name]) => keys.includes(name)));
 
 /**
  * Adds every struct field that has members of the set below it, because removing a struct's fields removes the struct.

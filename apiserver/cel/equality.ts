@@ -78,9 +78,12 @@ function equalObjects(a: Data, b: Data): boolean {
   return Object.entries(a.json).every(([name, one]) => {
     if (one === undefined) return true;
     const other = ownOf(b.json, name);
-    const field = a.type.fields?.get(escapedName(name) ?? '');
+    const key = escapedName(name);
+    const field = a.type.fields?.get(key ?? '');
     if (field !== undefined && (one === null || other === null)) return one === (other ?? null);
-    return other !== undefined && equal(valueFrom(one, field?.type ?? DYN), valueFrom(other, field?.type ?? DYN));
+    // Kubernetes compares an unknown field only if both objects have it.
+    if (other === undefined) return field === undefined && key !== undefined && !a.type.untyped?.fields?.has(key);
+    return equal(valueFrom(one, field?.type ?? DYN), valueFrom(other, field?.type ?? DYN));
   });
 }
 

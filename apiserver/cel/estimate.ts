@@ -181,7 +181,8 @@ class Estimator {
       size = size === undefined || found.size === undefined ? (size ?? found.size) : union(size, found.size);
       const [first] = args;
       if (name === '_[_]' && first !== undefined && form.params[0]?.kind !== 'optional') {
-        size = this.#entriesOf(first)?.value;
+        // An empty literal says nothing about the size of an item.
+        size = !this.#isLegacy && this.#size(first)?.max === 0 ? undefined : this.#entriesOf(first)?.value;
         this.#paths.set(node, [...this.#path(first), form.params[0]?.kind === 'list' ? '@items' : '@values']);
       }
       size ??= this.#size(node);

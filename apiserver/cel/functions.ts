@@ -138,7 +138,10 @@ export function fits(type: Type, value: Value): boolean {
     case 'type':
       return value instanceof TypeValue;
     case 'list':
-      return value instanceof List && (value.size === 0 || fits(type.element ?? DYN, value.at(0)));
+      return (
+        value instanceof List &&
+        (value.size === 0 || type.element?.kind === 'param' || fits(type.element ?? DYN, value.at(0)))
+      );
     case 'map':
       return value !== null && isDictionary(value);
     case 'object':

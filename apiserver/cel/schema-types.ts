@@ -146,16 +146,17 @@ function mapType({ maxProperties }: Schema, values: Schema): Type | undefined {
 
 function objectType({ properties = {}, required = [] }: Schema): Type {
   const fields = new Map<string, Field>();
+  const untyped = new Map<string, Field>();
   let minBytes = 2;
   for (const [name, schema] of Object.entries(properties)) {
     const type = shapeOf(schema, schema.embeddedResource === true);
     const key = escapedName(name);
+    if (key !== undefined) (type === undefined ? untyped : fields).set(key, { name, type: type ?? DYN });
     if (type === undefined) continue;
-    if (key !== undefined) fields.set(key, { name, type });
     if (isAmong(required, name) && schema.default === undefined)
       minBytes += Buffer.byteLength(name) + (type.minBytes ?? 0) + 4;
   }
-  return { kind: 'object', fields, minBytes };
+  return { kind: 'object', fields, minBytes, ...(untyped.size > 0 && { untyped: { fields: untyped } }) };
 }
 
 const TEXT: Schema = { type: 'string' };

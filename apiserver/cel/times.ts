@@ -55,13 +55,9 @@ export function timestampText({ nanos, offsetMinutes }: Timestamp): string {
   return new Date(ms + 60_000 * offsetMinutes).toISOString().slice(0, 19) + fraction + zone;
 }
 
+/** Formats a duration in seconds, with the precision of a double. */
 export function durationText({ nanos }: Duration): string {
-  const size = nanos < 0n ? -nanos : nanos;
-  const fraction =
-    size % SECOND === 0n
-      ? ''
-      : `.${String(size % SECOND)
-          .padStart(9, '0')
-          .replace(/0+$/, '')}`;
-  return `${nanos < 0n ? '-' : ''}${size / SECOND}${fraction}s`;
+  const seconds = Number(nanos / SECOND) + Number(nanos % SECOND) / 1e9;
+  // JavaScript writes the smallest numbers with an exponent.
+  return `${String(seconds).includes('e') ? seconds.toFixed(9).replace(/0+$/, '') : seconds}s`;
 }

@@ -26,6 +26,8 @@ export interface Type {
   readonly value?: Type;
   /** For objects, by the name that expressions use. */
   readonly fields?: ReadonlyMap<string, Field>;
+  /** For objects: the fields whose schema has no type, which an expression reaches only through `dyn`. */
+  readonly untyped?: Pick<Type, 'fields'>;
   /** For declared data: the maximum length of a string in bytes, or the maximum number of items. */
   readonly maxSize?: number;
   /** For declared data: bytes of the shortest JSON. */
@@ -51,7 +53,7 @@ export const RESERVED_WORDS: ReadonlySet<string> = new Set(
 );
 
 /** Returns a field of an object type. A reserved word names its field with or without escaping. */
-export const fieldOf = ({ fields }: Type, name: string): Field | undefined =>
+export const fieldOf = ({ fields }: Pick<Type, 'fields'>, name: string): Field | undefined =>
   fields?.get(name) ?? (RESERVED_WORDS.has(name) ? fields?.get(`__${name}__`) : undefined);
 
 const simple = (kind: Type['kind']): Type => ({ kind });

@@ -177,7 +177,7 @@ export class Data implements Dictionary {
   }
   get(key: Value): Value | undefined {
     if (typeof key !== 'string') return undefined;
-    const field = fieldOf(this.type, key);
+    const field = fieldOf(this.type, key) ?? (this.type.untyped && fieldOf(this.type.untyped, key));
     if (this.type.fields !== undefined && field === undefined) return undefined;
     const name = field?.name ?? key;
     const found = Object.hasOwn(this.json, name) ? this.json[name] : undefined;

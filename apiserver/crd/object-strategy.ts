@@ -91,7 +91,7 @@ const STATUS: PartSubresource = {
     if (managedFields === undefined) delete metadata.managedFields;
     else metadata.managedFields = managedFields;
     next.metadata = metadata;
-    if (status === undefined) delete next['status'];
+    if (status === undefined || (status === null && old['status'] === undefined)) delete next['status'];
     else next['status'] = status;
   },
 };

@@ -117,7 +117,9 @@ function* visit(
     times === undefined || most === undefined ? undefined : times * Math.max(0, most);
   if (node.values !== undefined)
     yield* visit(node.values, `${path}.additionalProperties`, inside(schema.maxProperties), loose, total);
-  for (const [name, child] of node.properties) yield* visit(child, `${path}.properties[${name}]`, times, loose, total);
+  const ofFields = schema.additionalProperties === undefined ? times : inside(schema.maxProperties);
+  for (const [name, child] of node.properties)
+    yield* visit(child, `${path}.properties[${name}]`, ofFields, loose, total);
   const ordered = schema.listType === 'map' ? loose : (loose ?? path);
   if (node.items !== undefined) yield* visit(node.items, `${path}.items`, inside(schema.maxItems), ordered, total);
   if (total.broken.has(path)) return;

@@ -11,7 +11,7 @@ import {
   type WantedKind,
   warningsOf,
 } from '../scheme/decode.ts';
-import { copyJson } from '../scheme/defaults.ts';
+import { copyJson, dropNulls } from '../scheme/defaults.ts';
 import { isObject, jsonTypeOf, type KubeObject, textAt } from '../scheme/json.ts';
 import type { ParsedText } from '../scheme/json-text.ts';
 import { pacedWithConversions } from '../scheme/remote-conversion.ts';
@@ -102,6 +102,8 @@ function decodeApplied(
   wanted: WantedKind,
   { live, patch }: { readonly live: KubeObject | undefined; readonly patch: KubeObject },
 ): KubeObject {
+  // Validation rejects the other applied nulls.
+  if (!wanted.builtIn) dropNulls(applied, wanted.schema, 'untyped');
   try {
     return conform(applied, wanted, { ...(live && { known: live }), isUnstructured: true }).object;
   } catch (error) {

@@ -153,10 +153,10 @@ const mayBeNull = (schema: Schema): boolean => shapeOf(schema).nullable === true
  * them would shift the other items. Source: apiextensions PruneNonNullableNullsWithoutDefaults, run before defaults are
  * applied.
  */
-export function dropNulls(value: Json, lazy: Schema): void {
+export function dropNulls(value: Json, lazy: Schema, only?: 'untyped'): void {
   const schema = shapeOf(lazy);
   if (isArray(value)) {
-    if (schema.items !== undefined) for (const item of value) dropNulls(item, schema.items);
+    if (schema.items !== undefined) for (const item of value) dropNulls(item, schema.items, only);
     return;
   }
   if (!isObject(value)) return;
@@ -167,7 +167,8 @@ export function dropNulls(value: Json, lazy: Schema): void {
     const known = schema.properties !== undefined && Object.hasOwn(schema.properties, name);
     const property = known ? schema.properties?.[name] : additional;
     if (property === undefined) continue;
-    if (inner !== null) dropNulls(inner, property);
+    if (inner !== null) dropNulls(inner, property, only);
+    else if (only === 'untyped' && (property.type !== undefined || property.intOrString)) continue;
     else if (!mayBeNull(property) && property.default === undefined) delete value[name];
   }
 }

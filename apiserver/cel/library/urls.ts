@@ -82,7 +82,8 @@ function hostProblem(scheme: string, host: string): string | undefined {
 function url(text: string): Url {
   const problem = urlProblem(text);
   // The part behind # belongs to no other part.
-  const found = problem === undefined ? parse(text.replace(/#.*$/s, ''), { isRequest: false }) : '';
+  const [rest = '', fragment = ''] = text.split(/#(.*)/s);
+  const found = problem ?? escapeProblem(fragment) ?? parse(rest, { isRequest: false });
   if (typeof found === 'string')
     throw new EvaluationError(
       `URL parse error during conversion from string: ${problem ?? `parse ${goQuoted(text)}: ${found}`}`,

@@ -22,6 +22,7 @@ const type = typeOfKind(
       text,
       unset: { ...text, nullable: true },
       mistyped: text,
+      raw: { preserveUnknownFields: true },
       period: { type: 'string', format: 'duration' },
       holes: { type: 'array', items: { ...text, nullable: true } },
       set: { type: 'array', items: text, listType: 'set' },
@@ -35,6 +36,7 @@ const self = valueFrom(
     text: 'a'.repeat(50),
     unset: null,
     mistyped: 1,
+    raw: 1,
     period: '2 days',
     holes: [null],
     set: ['a', 'a'],
@@ -48,6 +50,8 @@ const newIn = (release: Release): Origin => ({ serves: (wanted) => isAvailable(f
 
 for (const source of [
   '!has(self.unset)',
+  'has(dyn(self).raw)',
+  "string(duration('100ns')) == '0.0000001s'",
   "self.period == duration('48h')",
   'self.open[0] != self.open[1]',
   "self.set != ['a', 'b']",
@@ -73,6 +77,7 @@ for (const [source, error] of [
   ['[18446744073709551615u, 1u].sum()', 'unsigned integer overflow'],
   ["semver('1.2.3-01')", 'Numeric PreRelease version must not contain leading zeroes "01"'],
   ["quantity('1K')", "unable to parse quantity's suffix"],
+  ["url('/?a#%')", 'invalid URL escape'],
   ["uint('-1')", "type conversion error from 'string' to 'uint'"],
   ["timestamp('2024-01-01T24:00:00Z')", 'invalid timestamp argument'],
   ['[].max().size()', "found no matching overload for 'size' applied to 'int.()'"],

@@ -126,6 +126,15 @@ test('a manager keeps its fields in a version that is no longer served', async (
   assert.equal((await write('unserved', 'b', { manager: 'b' })).code, 409);
 });
 
+test('an apply fails while the object has a manager in a removed version, which an update drops', async () => {
+  await define('removed', version('v1', TEXT), version('v2', TEXT));
+  await write('removed', 'a', { as: 'v2' });
+  await define('removed', version('v1', TEXT));
+  assert.match((await write('removed', 'b')).body.message, /invalid group\/version: removed.example\/v2$/);
+  await api.send('PATCH', '/apis/removed.example/v1/boxes/a', { metadata: { labels: { a: 'b' } } }, MERGE);
+  assert.equal((await write('removed', 'b')).code, 200);
+});
+
 test('the fields inside of a value without a type keep their managers', async () => {
   await define('open', version('v1', OPEN));
   await write('open', { a: 1, b: 1 });
@@ -143,4 +152,32 @@ test('a map that an apply empties becomes null only if it may', async () => {
   await write('empty', { a: { x: 'x' }, b: { x: 'x' } });
   await write('empty', { a: {}, b: {} }, { manager: 'b' });
   assert.deepEqual((await write('empty', {})).body.spec, { a: {}, b: null });
+});
+
+test('an applied empty map replaces a value of another type', async () => {
+  await define('retyped', version('v1', OPEN));
+  await write('retyped', { a: 1 });
+  assert.deepEqual((await write('retyped', { a: {} })).body.spec, { a: {} });
+});
+
+test('an item whose other manager owned it as a whole keeps its keys', async () => {
+  const item = object({ name: TEXT, size: TEXT }, { required: ['name'] });
+  const list = (items: JsonObject) =>
+    version('v1', { type: 'array', items, 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });
+  await define('keys', list({ ...item, 'x-kubernetes-map-type': 'atomic' }));
+  await write('keys', [{ name: 'a' }], { manager: 'b' });
+  await define('keys', list(item));
+  await write('keys', [{ name: 'a', size: 'small' }]);
+  assert.deepEqual((await write('keys', [])).body.spec, [{ name: 'a' }]);
+});
+
+test('an applied null is dropped from an untyped field, and from a status that was absent', async () => {
+  const schema = { openAPIV3Schema: object({ spec: object({ a: OPEN }), status: object({ a: TEXT }) }) };
+  await define('nulls', version('v1', {}, { schema, subresources: { status: {} } }));
+  assert.deepEqual((await write('nulls', { a: null })).body.spec, {});
+  const body = { apiVersion: 'nulls.example/v1', kind: 'Box', status: null };
+  assert.equal(
+    (await api.send('PATCH', '/apis/nulls.example/v1/boxes/a/status?fieldManager=a', body, APPLY)).code,
+    200,
+  );
 });
