@@ -12,8 +12,8 @@ import { parseListOptions, validateListOptions } from './list-options.ts';
 import { listReply } from './list-reply.ts';
 import { objectReply } from './object-reply.ts';
 import type { Reply } from './reply.ts';
+import { selectionOf } from './requested-selection.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
-import { selectionOf } from './selection.ts';
 import { includeObjectOf } from './table.ts';
 import { readDeleteOptions } from './write-options.ts';
 

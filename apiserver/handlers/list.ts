@@ -14,8 +14,9 @@ import { listReply } from './list-reply.ts';
 import { rejectOtherGeneration } from './other-generation.ts';
 import { readSerially } from './read-serially.ts';
 import type { Reply } from './reply.ts';
+import { selectionOf } from './requested-selection.ts';
 import { layoutOf, outputOf, type ResourceCall } from './resource-call.ts';
-import { type Selection, selectionOf } from './selection.ts';
+import type { Selection } from './selection.ts';
 import { includeObjectOf } from './table.ts';
 
 interface Page {

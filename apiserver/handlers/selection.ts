@@ -5,12 +5,8 @@ import { badRequest } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
-import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
 import { matchesFields, parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { labelRequirements, parseLabelSelector } from '../selectors/label-selector.ts';
-import { text } from './query.ts';
-import { placeOf, type ResourceCall } from './resource-call.ts';
-import { parseShardSelector } from './shard-selector.ts';
 
 /** The objects that a list or watch selects. */
 export interface Selection {
@@ -70,21 +66,6 @@ export function select(
         (ofObject.length === 0 || matchesFields(ofObject, (field) => attributes.get(field)?.of(object) ?? ''))
       );
     },
-  };
-}
-
-/** Returns the selection of a request for a stored collection, which may name a shard. Errors: ApiError 400. */
-export function selectionOf(call: ResourceCall, options: Parameters<typeof select>[2]): Selection {
-  const selection = select(call.definition, placeOf(call).namespace, options);
-  const source = text(call.context.query, 'shardSelector');
-  if (source === '' || !isAvailable(call.deps.features ?? DEFAULT_FEATURES, { gate: 'ShardedListAndWatch' }))
-    return selection;
-  const shard = parseShardSelector(source);
-  return {
-    ...selection,
-    everything: false,
-    shard: shard.text,
-    matches: (object) => selection.matches(object) && shard.matches(object),
   };
 }
 

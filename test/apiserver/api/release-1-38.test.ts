@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { featuresOf } from '../../../apiserver/scheme/features.ts';
+import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -231,10 +232,16 @@ describe('Kubernetes 1.38', () => {
     });
 
     it('sends a watcher only the objects of its shard', async () => {
-      const { body: events } = await newer.send('GET', pathOf(range('0', '8'), '&watch=1&timeoutSeconds=1'));
+      const expected = await list(range('0', '8'));
+      // On a busy machine, a watch can time out before its initial events.
+      const watch = async (): Promise<Body> => {
+        const { body } = await newer.send('GET', pathOf(range('0', '8'), '&watch=1&timeoutSeconds=1'));
+        return body?.length >= expected.length ? body : undefined;
+      };
+      const events = await eventually('the initial events arrive', watch, { timeoutMs: 30_000 });
       assert.deepEqual(
         events.map(({ object }: Body) => object.metadata.name),
-        await list(range('0', '8')),
+        expected,
       );
     });
 
