@@ -298,16 +298,18 @@ class Checker {
   #loop(node: FoldNode, range: Type, first: Type): Type {
     const { macro, filter } = node;
     const call = (callee: Callee, ...args: readonly Type[]): Type => this.#resolve(callee, args, node).type;
+    if (macro === 'all' || macro === 'exists') {
+      if (filter !== undefined) this.#condition(filter);
+      return BOOL;
+    }
+    // The filter comes first, because it may settle the types of the variables.
+    const condition = filter && this.visit(filter);
     const filtered = (collected: Type): Type => {
-      if (filter !== undefined) call(CONDITIONAL, this.visit(filter), collected, collected);
+      if (condition !== undefined) call(CONDITIONAL, condition, collected, collected);
       return collected;
     };
     const result = node.result === undefined ? first : this.visit(node.result);
     switch (macro) {
-      case 'all':
-      case 'exists':
-        if (filter !== undefined) this.#condition(filter);
-        return BOOL;
       case 'exists_one':
         filtered(INT);
         return BOOL;

@@ -62,7 +62,7 @@ export class Inference {
     this.#stepsLeft = 4 * CEL_LIMITS.typeParts;
     const fits = unify();
     if (fits) for (const [variable, type] of this.#pending) this.#solved.set(variable, type);
-    if (this.#pending.size > 0) this.#pending.clear();
+    this.#pending.clear();
     return fits;
   }
 

@@ -1,12 +1,12 @@
 import { compilerFor } from '../admission/extensions/programs.ts';
-import type { Variable } from '../api/admissionregistration/match-resources.ts';
+import type { PolicySpec } from '../api/admissionregistration/policy-rules.ts';
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import { compileDeviceExpression } from '../api/resource/device-expressions.ts';
 import { ExpressionError } from '../cel/errors.ts';
 import { type RuleNode, ruleTree } from '../crd/rule-tree.ts';
 import { hasRules } from '../crd/schema-tree.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { at, type KubeObject } from '../scheme/json.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import { finish } from '../scheme/steps.ts';
 import { expressionsIn } from '../scheme/stored-expressions.ts';
 
@@ -16,7 +16,8 @@ export function uncompilableFields({ group, builtIn }: ResourceDefinition, objec
   if (group === 'apiextensions.k8s.io') return ofCrd(object as unknown as CustomResourceDefinition);
   if (group === 'resource.k8s.io') return failing(object, isDeviceSelector);
   if (group !== 'admissionregistration.k8s.io') return [];
-  const compile = compilerFor((at(object, 'spec', 'variables') ?? []) as unknown as Variable[]);
+  const { spec } = object as { readonly spec?: PolicySpec };
+  const compile = compilerFor(spec?.variables ?? []);
   return failing(object, (source) => !(compile(source) instanceof ExpressionError));
 }
 
