@@ -182,7 +182,8 @@ class Estimator {
       const [first] = args;
       if (name === '_[_]' && first !== undefined && form.params[0]?.kind !== 'optional') {
         // An empty literal says nothing about the size of an item.
-        size = !this.#isLegacy && this.#size(first)?.max === 0 ? undefined : this.#entriesOf(first)?.value;
+        const isEmpty = (first.kind === 'list' || first.kind === 'map') && this.#size(first)?.max === 0;
+        size = isEmpty && !this.#isLegacy ? undefined : this.#entriesOf(first)?.value;
         this.#paths.set(node, [...this.#path(first), form.params[0]?.kind === 'list' ? '@items' : '@values']);
       }
       size ??= this.#size(node);
