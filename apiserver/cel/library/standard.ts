@@ -95,7 +95,7 @@ const comparisons: readonly WrittenOverload[] = ORDERS.flatMap(([name, holds]) =
 );
 
 const containers: readonly WrittenOverload[] = [
-  overload('_==_(A, A): bool', equal as (a: never, b: never) => boolean),
+  overload('_==_(A, A): bool', equalOperands),
   overload('_!=_(A, A): bool', (a: Value, b: Value) => !equal(a, b)),
   overload('!_(bool): bool', (a: boolean) => !a),
   ...[
@@ -284,3 +284,10 @@ export const STANDARD: readonly WrittenOverload[] = [
   ...conversions,
   ...times,
 ];
+
+/** Kubernetes' own types, such as versions, fail on the left of `==` if the right side has another type. */
+function equalOperands(a: Value, b: Value): boolean {
+  const isOpaque = typeof a === 'object' && a !== null && 'typeName' in a;
+  if (isOpaque && b !== null && typeNameOf(a) !== typeNameOf(b)) throw new EvaluationError('no such overload');
+  return equal(a, b);
+}
