@@ -52,17 +52,20 @@ export const WORKLOAD_LIMITS = {
   sampledNodes: 100,
   /** Scarce resources of one node that the condition of an unschedulable Pod names. */
   reportedShortages: 100,
-  /** Devices that are tried for one Pod on one node before the node is rejected. */
-  deviceSearchSteps: 10_000,
+  /** Examinations of a device for one Pod on one node. Each node that reaches the limit halves it, to the minimum. */
+  deviceSearchSteps: 1_000_000,
+  minDeviceSearchSteps: 10_000,
+  /** The search on a node ends when it needs more devices than this. */
+  devicesPerPod: 1024,
   /** The search for one Pod's devices ends after this time, and the remaining nodes are rejected. */
   deviceSearchMs: 2_000,
-  /** Delay before a search that ran out of time is repeated. */
+  /** Delay before a search that reached a limit is repeated. */
   deviceRetryMs: 60_000,
   /** Devices whose binding conditions take this long are allocated again. Source: bindingTimeout of kube-scheduler. */
   deviceBindingMs: 600_000,
   /** Devices whose binding has failed stay allocated until this age, which paces the retries. */
   failedBindingMs: 2_000,
-  /** A Pod with more bytes of scheduling rules, volumes and requests, or with ResourceClaims, is demanding. */
+  /** A Pod with more bytes of scheduling rules, volumes and requests, or with devices, is demanding. */
   ordinaryRuleBytes: 16 * 1024,
   /** A demanding Pod is unschedulable if the bytes of its rules times the nodes and Pods to compare exceed this. */
   comparedRuleBytes: 2e9,

@@ -1,16 +1,19 @@
 import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
+import { resourceClaim } from '../../apiserver/api/resource/resource-claim.ts';
+import { resourceSlice } from '../../apiserver/api/resource/resource-slice.ts';
 import type { Informers } from '../../apiserver/controller-api/informer.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
+import { Inventory } from './devices/inventory.ts';
 import { NodeInfo, type PlacedPod } from './node-info.ts';
 import { heldRequestsOf, mayBeResized } from './requests.ts';
 import { resourcesOf } from './resources.ts';
 import { Siblings, workloadOf } from './siblings.ts';
 
 /**
- * The nodes and the Pods on them, kept as the caches change.
+ * The nodes with their Pods and devices, kept as the caches change.
  * Invariant: a Pod is on the node that its spec names, or on the one that was chosen for it until it is bound.
  */
 export class ClusterView {
@@ -23,6 +26,7 @@ export class ClusterView {
   readonly siblings = new Map<string, Siblings>();
   /** The number of nodes that have each image. */
   readonly imageCounts = new Map<string, number>();
+  readonly devices = new Inventory();
   /** The index in `nodes` at which the next search starts. */
   turn = 0;
   readonly #places = new Map<string, NodeInfo>();
@@ -75,9 +79,11 @@ export class ClusterView {
         const isFreed = hasLeft(before, now);
         if (isFreed || isNewlyPlaced(before, now) || isOtherNeighbour(before, now)) onChance({ isFreed });
       }),
+      caches.of(resourceSlice)?.listen((change) => this.devices.applySlice(change)),
+      caches.of(resourceClaim)?.listen((change) => this.devices.applyClaim(change)),
     ];
     return () => {
-      for (const stop of stops) stop();
+      for (const stop of stops) stop?.();
     };
   }
 

@@ -14,8 +14,12 @@ export class Effort {
   readonly #usedUntilMs = new Map<string | undefined, number>();
 
   /** Runs an attempt and measures its synchronous part, or requests a later call while the Pod's namespace pauses. */
-  async spend({ clock, again }: Pick<Tools, 'again' | 'clock'>, pod: Pod, attempt: () => Promise<void>): Promise<void> {
-    if (!isDemanding(pod)) return attempt();
+  async spend(
+    { clock, again }: Pick<Tools, 'again' | 'clock'>,
+    { pod, hasDevices }: { readonly pod: Pod; readonly hasDevices: boolean },
+    attempt: () => Promise<void>,
+  ): Promise<void> {
+    if (!hasDevices && !isDemanding(pod)) return attempt();
     const startMs = clock.nowMs();
     for (const [namespace, atMs] of this.#usedUntilMs) if (atMs <= startMs) this.#usedUntilMs.delete(namespace);
     const untilMs = this.#usedUntilMs.get(pod.metadata.namespace) ?? startMs;

@@ -203,7 +203,7 @@ const FILTERS: readonly FilterEntry[] = [
     concerns: ({ devices }) => devices !== undefined,
     refuses: ({ devices }, { node }) => {
       const found = node && devices?.on(node);
-      return typeof found === 'string' ? refuse(found, { final: true }) : undefined;
+      return found && found.type !== 'fit' ? refuse(found.message, { final: true }) : undefined;
     },
   },
 ];

@@ -64,7 +64,7 @@ export function findToleration(tolerations: readonly Toleration[], taint: Taint)
   const matches = ({ key = '', operator = 'Equal', value = '', effect = '' }: Toleration): boolean => {
     if (effect !== '' && effect !== taint.effect) return false;
     if (key !== '' && key !== taint.key) return false;
-    return operator === 'Exists' || (key !== '' && value === (taint.value ?? ''));
+    return operator === 'Exists' || value === (taint.value ?? '');
   };
   if (tolerations.length <= SHORT_LIST) return tolerations.find(matches);
   const firstWith = (key: string): number =>

@@ -27,7 +27,7 @@ import { isReservedFor } from '../controllers/resource/pod-claims.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView } from './cluster-view.ts';
 import { configuredConstraints, SPREAD_OWNERS } from './default-constraints.ts';
-import { CLAIM_ELSEWHERE, type ClaimedDevices, claimedDevices, needsPreparation, TIMED_OUT } from './devices/claims.ts';
+import { type ClaimedDevices, claimedDevices, needsPreparation } from './devices/claims.ts';
 import { providersOf } from './devices/extended.ts';
 import { discardClaims, hasReservation, releaseDevices, reserveDevices, staleClaimsOf } from './devices/reservation.ts';
 import { Effort, isTooDemanding } from './effort.ts';
@@ -40,7 +40,7 @@ import { SchedulingQueue } from './queue.ts';
 import { awaitsResize, evaluateResize } from './resizes.ts';
 import { bestOf } from './scores.ts';
 import { type NamespaceLabels, ownConstraints } from './topology.ts';
-import { awaitsNode, nominate, postpone, refuse, reportBindingFailure } from './unschedulable.ts';
+import { awaitsNode, nominate, postpone, refuse, reportSchedulerError } from './unschedulable.ts';
 import { type AssumedVolumes, bindOn, claimedVolumes, selectedNodeOf } from './volumes.ts';
 
 /**
@@ -92,7 +92,8 @@ export function schedulerController(
     const pod = tools.get(podShape, key.namespace, key.name);
     queue.unpark(key);
     if (pod === undefined) return;
-    if (awaitsNode(pod)) return effort.spend(tools, pod, () => place(pod, tools));
+    if (awaitsNode(pod))
+      return effort.spend(tools, { pod, hasDevices: usesDevices(pod, tools) }, () => place(pod, tools));
     if (!awaitsResize(pod) || !isAvailable(tools.features, { gate: 'InPlacePodVerticalScalingSchedulerPreemption' }))
       return;
     queue.park(pod);
@@ -103,7 +104,6 @@ export function schedulerController(
     const labelsOf: NamespaceLabels = (name) => tools.get(namespaceShape, '', name)?.metadata.labels;
     const wait = async (reason: string): Promise<void> => {
       queue.park(pod);
-      if (reason === '') return;
       holds.release(pod);
       await postpone(tools, view, { pod, reason });
     };
@@ -121,8 +121,8 @@ export function schedulerController(
     }
     if (typeof volumes === 'string') {
       await wait(volumes);
-      const idle = hasDevices ? claimedDevices(pod, tools) : '';
-      if (typeof idle !== 'string' && hasReservation(idle, pod)) await releaseDevices(tools, idle, pod);
+      const idle = hasDevices ? claimedDevices(pod, tools, view.devices) : undefined;
+      if (idle?.type === 'claimed' && hasReservation(idle, pod)) await releaseDevices(tools, idle, pod);
       return;
     }
     const constraints =
@@ -134,8 +134,9 @@ export function schedulerController(
       await discardClaims(tools, stale);
       return tools.again(WORKLOAD_LIMITS.waitingPodsMs);
     }
-    const devices = claimedDevices(pod, tools);
-    if (typeof devices === 'string') return wait(devices);
+    const devices = claimedDevices(pod, tools, view.devices);
+    if (devices.type === 'awaits-claim') return queue.park(pod);
+    if (devices.type !== 'claimed') return wait(devices.message);
     if (devices.wait && devices.wait.leftMs <= 0 && hasReservation(devices, pod)) {
       queue.park(pod);
       holds.release(pod);
@@ -165,14 +166,17 @@ export function schedulerController(
     const { free, refusals } = filterNodes(view, requirements, meant);
     const services = (): readonly Service[] => tools.list(serviceShape, pod.metadata.namespace);
     const cluster = { view, labelsOf, services, scoring, features: tools.features };
-    const nodeInfo = free.length === 0 ? undefined : tools.random.pick(bestOf(free, requirements, cluster));
+    const error = devices?.rejections.get('error');
+    const nodeInfo = free.length === 0 || error ? undefined : tools.random.pick(bestOf(free, requirements, cluster));
     if (held !== undefined && held.nodeName !== nodeInfo?.name) queue.wakeSoon({ isFreed: true });
     if (nodeInfo?.node === undefined) {
       queue.park(pod);
-      await refuse(tools, view, { requirements, refusals });
-      const has = (reason: string): boolean => [...refusals.values()].some(({ reasons }) => reasons.includes(reason));
-      if (devices && (has(CLAIM_ELSEWHERE) || hasReservation(devices, pod))) await releaseDevices(tools, devices, pod);
-      if (has(TIMED_OUT)) tools.again(WORKLOAD_LIMITS.deviceRetryMs);
+      if (error) await reportDeviceError(tools, pod, error.message);
+      else await refuse(tools, view, { requirements, refusals });
+      if (devices === undefined) return;
+      if (devices.rejections.has('elsewhere') || hasReservation(devices, pod))
+        await releaseDevices(tools, devices, pod);
+      if (devices.rejections.has('exhausted')) tools.again(WORKLOAD_LIMITS.deviceRetryMs);
       return;
     }
     const spot = { node: nodeInfo.node, sinceMs: kept?.sinceMs ?? clock.nowMs() };
@@ -239,7 +243,12 @@ interface Spot {
 }
 
 const reportPreBind = (tools: Tools, pod: Pod, { plugin, why }: { readonly plugin: string; readonly why: string }) =>
-  reportBindingFailure(tools, pod, `running PreBind plugin "${plugin}": ${why}`);
+  reportSchedulerError(tools, pod, `running PreBind plugin "${plugin}": ${why}`);
+
+async function reportDeviceError(tools: Tools, pod: Pod, message: string): Promise<void> {
+  await reportSchedulerError(tools, pod, `running "DynamicResources" filter plugin: ${message}`);
+  if (pod.status.nominatedNodeName) await nominate(tools, pod, undefined);
+}
 
 const DEVICE_KINDS: readonly Shape<Stored>[] = [resourceClaim, resourceSlice, deviceClass];
 
@@ -271,15 +280,18 @@ function followCluster(
   return (caches) => {
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
     if (pods === undefined || nodes === undefined) return undefined;
+    const slices = caches.of(resourceSlice);
+    const claims = caches.of(resourceClaim);
     const view = new ClusterView();
     const waiting = (): readonly Pod[] => pods.indexed(byWaiting, 'node');
     return {
       // A cache's initial state produces no events, so a view that started earlier would have no nodes.
       ready: async () => {
-        await Promise.all([pods.cache.ready(), nodes.cache.ready()]);
+        await Promise.all([pods, nodes, slices, claims].map((informer) => informer?.cache.ready()));
       },
       prepare: () => {
         view.load(nodes.list(), pods.list());
+        view.devices.load(slices?.list() ?? [], claims?.list() ?? []);
         waiting(); // The first lookup builds the index.
         return view.follow(caches, () => undefined);
       },
@@ -337,7 +349,7 @@ async function bind(
     const current = tools.get(podShape, pod.metadata.namespace ?? '', pod.metadata.name ?? '');
     if (current?.spec.nodeName && !hasEnded(current)) view.place(current, current.spec.nodeName);
     if (!isNotFound(error) && !isConflict(error)) {
-      await reportBindingFailure(tools, pod, `running Bind plugin "DefaultBinder": ${messageOf(error)}`);
+      await reportSchedulerError(tools, pod, `running Bind plugin "DefaultBinder": ${messageOf(error)}`);
       throw error;
     }
     // The cause may be a claim, and then no change of the Pod triggers another attempt.

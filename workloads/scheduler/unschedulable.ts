@@ -96,8 +96,8 @@ export async function postpone(
   tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
 }
 
-/** Reports the first of a series of failed bindings. Each report changes the Pod, which causes an attempt at once. */
-export async function reportBindingFailure(tools: Tools, pod: Pod, message: string): Promise<void> {
+/** Reports the first of a series of errors. Each report changes the Pod, which causes an attempt at once. */
+export async function reportSchedulerError(tools: Tools, pod: Pod, message: string): Promise<void> {
   const reason = 'SchedulerError';
   if (podCondition(pod, 'PodScheduled')?.reason === reason) return;
   const mark = (draft: Pod): void => {

@@ -25,9 +25,6 @@ export const GATE_BEHAVIOR: readonly Row[] = [
     WatchListCompression: 'compresses a watch list',
   }),
   ...testedIn('apiserver/api/release-1-38.test.ts', {
-    DRAFractionalCapacityRange: 'fractional amounts',
-    DRAListTypeAttributes: 'a list attribute',
-    DRAOptionalNodeOperations: 'skipped operations',
     InPlacePodVerticalScalingMemoryBackedVolumes: 'resizes a volume in memory',
     ShardedListAndWatch: 'puts each object in exactly one shard',
   }),
@@ -205,6 +202,11 @@ export const GATE_BEHAVIOR: readonly Row[] = [
     DRAPrioritizedList: 'follows selectors, taints, constraints and alternatives',
     DynamicResourceAllocation: 'creates claims from a template, and gives each device to one of them',
     VolumeLimitScaling: 'waits for a CSI driver that must be on the node',
+  }),
+  ...testedIn('workloads/scheduler/devices/rules.test.ts', {
+    DRAFractionalCapacityRange: 'a request for capacity is rounded up',
+    DRAListTypeAttributes: 'list attributes match by a common value',
+    DRAOptionalNodeOperations: 'a device that skips node operations',
   }),
   ...testedIn('workloads/scheduler/devices.test.ts', {
     DRAConsumableCapacity: 'claims share a device until its capacity is consumed',

@@ -4,14 +4,13 @@ import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import type { Service } from '../../../apiserver/api/core/service.ts';
-import { resourceSlice } from '../../../apiserver/api/resource/resource-slice.ts';
 import type { Informers } from '../../../apiserver/controller-api/informer.ts';
 import { DEFAULT_FEATURES, featuresOf } from '../../../apiserver/scheme/features.ts';
 import { ClusterView } from '../../../workloads/scheduler/cluster-view.ts';
-import { claimedDevices } from '../../../workloads/scheduler/devices/claims.ts';
 import { filterNodes, type PodRequirements, requirementsOf } from '../../../workloads/scheduler/filters.ts';
 import { leastEviction } from '../../../workloads/scheduler/preemption.ts';
 import { bestOf } from '../../../workloads/scheduler/scores.ts';
+import { attempt, claim, clusterOf, inventoryOf, slice } from './devices/kit.ts';
 
 const [HOST, ZONE] = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
 const allocatable = { cpu: '10', memory: '10Gi', pods: '9' };
@@ -94,21 +93,10 @@ test('the scheduler weighs preferences as kube-scheduler does', () => {
 });
 
 test('each release scores as its kube-scheduler does', () => {
-  const claim = { metadata: {}, status: {} };
-  const firstAvailable = [2, 1].map((count) => ({ name: `n${count}`, count }));
-  const slices = Object.entries({ a: [{ name: 'x' }], b: [{ name: 'x' }, { name: 'y' }] }).map(
-    ([nodeName, devices]) => ({
-      spec: { nodeName, devices, pool: { name: nodeName, resourceSliceCount: 1 } },
-    }),
-  );
-  const tools = {
-    clock: { nowMs: () => 0 },
-    features: DEFAULT_FEATURES,
-    get: () => ({ ...claim, spec: { devices: { requests: [{ name: 'r', firstAvailable }] } } }),
-    list: (shape: unknown) => (shape === resourceSlice ? slices : []),
-  };
+  const slices = [slice('a', [{}], { nodeName: 'a' }), slice('b', [{}, {}], { nodeName: 'b' })];
+  const cluster = clusterOf({ slices, claims: [claim('c', [[{ count: 2 }, { count: 1 }]])] });
   const claiming = pod('', { resourceClaims: [{ name: 'c', resourceClaimName: 'c' }] });
-  const devices = claimedDevices(claiming, tools as never) as PodRequirements['devices'];
+  const devices = attempt(cluster, DEFAULT_FEATURES, inventoryOf(cluster));
   const using = (cpu: number, memory: number): Pod => pod('', asking({ cpu: `${cpu}`, memory: `${memory}Gi` }));
   for (const [why, incoming, on, expected] of [
     ['the first alternative', claiming, { a: [], b: [pod('')] }, 'a b b'],

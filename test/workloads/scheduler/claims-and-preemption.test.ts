@@ -202,7 +202,7 @@ describe('scheduling by ResourceClaims', () => {
     await cluster.create(CLAIMS, { metadata: { name: 'tpu' }, spec: { devices: { requests } } });
     await place('trainer', using('tpu'));
     const { config } = (await cluster.get(`${CLAIMS}/tpu`)).status.allocation.devices;
-    assert.deepEqual(config, [{ source: 'FromClass', requests: ['x', 'y'], opaque }]);
+    assert.deepEqual(config, [{ source: 'FromClass', opaque }]);
   });
 
   it('follows selectors, taints, constraints and alternatives', async () => {

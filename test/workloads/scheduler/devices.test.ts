@@ -4,7 +4,6 @@ import {
   claimReleaseController,
   claimTemplateController,
 } from '../../../workloads/controllers/resource/resource-claims.ts';
-import { shareOf } from '../../../workloads/scheduler/devices/capacity.ts';
 import { schedulerController } from '../../../workloads/scheduler/scheduler.ts';
 import { type Body, claim, pod, storageCluster, volume } from '../storage/kit.ts';
 
@@ -91,23 +90,25 @@ test('claims share a device until its capacity is consumed', async (t) => {
   assert.equal(await s.nodeOf('y'), 'n');
 });
 
-test("a request for capacity is rounded up by the device's policy", () => {
-  const range = { default: '5', validRange: { min: '2', step: '3', max: '8' } };
-  const values = { default: '1', validValues: ['1', '4'] };
-  for (const [requestPolicy, requests, expected] of [
-    [undefined, {}, '20'],
-    [undefined, { lanes: '21' }, undefined],
-    [undefined, { other: '1' }, undefined],
-    [range, {}, '5'],
-    [range, { lanes: '1' }, '2'],
-    [range, { lanes: '6' }, '8'],
-    [range, { lanes: '9' }, undefined],
-    [values, { lanes: '2' }, '4'],
-    [values, { lanes: '5' }, undefined],
-  ] as const) {
-    const offer = { driver, device: { capacity: { lanes: { value: '20', requestPolicy } } } };
-    assert.equal(shareOf(offer as never, { requests })?.['lanes'], expected, JSON.stringify(requests));
-  }
+test("a selector's error on one node keeps the Pod from all nodes until it is corrected", async (t) => {
+  const s = await withDevices(t, [{ name: 'a', attributes: { healthy: { bool: true } } }]);
+  await s.create('node', 'm', { status: { capacity: { pods: '9' } } });
+  await s.publish('odd', { nodeName: 'm', devices: [{ name: 'b' }] });
+  await s.claim('p', { selectors: [{ cel: { expression: `device.attributes["${driver}"].healthy` } }] });
+  const [{ reason, message }] = (await s.get('pod', 'p')).status.conditions;
+  assert.equal(reason, 'SchedulerError');
+  assert.match(message, /selector #0 on device gpu.example.com\/odd\/b: CEL runtime error: no such key: healthy/);
+  await s.remove('resourceSlice', 'odd');
+  assert.equal(await s.nodeOf('p'), 'n');
+});
+
+test('a new leader knows the allocated devices', async (t) => {
+  const s = await withDevices(t, [{ name: 'a' }]);
+  await s.claim('first');
+  await s.lead();
+  assert.equal(await s.claim('second'), undefined);
+  await s.remove('pod', 'first');
+  assert.equal(await s.nodeOf('second'), 'n');
 });
 
 test('a Pod is bound when the binding conditions of its device are met, also by a new leader', async (t) => {

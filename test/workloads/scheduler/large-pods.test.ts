@@ -11,6 +11,7 @@ import { clash } from '../../../workloads/scheduler/filters.ts';
 import { neighbourhoodsOf } from '../../../workloads/scheduler/neighbours.ts';
 import { findToleration } from '../../../workloads/scheduler/node-match.ts';
 import { requestsOf } from '../../../workloads/scheduler/requests.ts';
+import { inventoryOf, slice } from './devices/kit.ts';
 
 const node = { metadata: { name: 'n', labels: { zone: 'a' } }, spec: {}, status: {} } as unknown as Node;
 const pod = (uid: string, spec: object = {}, namespace = 'default'): Pod =>
@@ -53,26 +54,45 @@ test('after a long attempt, only the demanding Pods of that namespace wait', asy
     pod('b', demanding),
   ];
   for (const one of pods)
-    await effort.spend(tools, one, async () => {
+    await effort.spend(tools, { pod: one, hasDevices: false }, async () => {
       seen.push(one.metadata.uid);
       nowMs += 1000;
     });
   assert.deepEqual(seen, ['a', 3000, 'c', 'd', 'e', 'f', 'b']);
 });
 
+test('a Pod whose extended resources are devices is demanding', async () => {
+  let nowMs = 0;
+  const delays: number[] = [];
+  const tools = { clock: { nowMs: () => nowMs } as never, again: (ms: number) => delays.push(ms) };
+  const effort = new Effort();
+  for (const uid of ['a', 'b'])
+    await effort.spend(tools, { pod: pod(uid), hasDevices: true }, async () => {
+      nowMs += 1000;
+    });
+  assert.deepEqual(delays, [3000]);
+});
+
 test('the search for devices ends at its deadline', () => {
   let nowMs = 0;
   const selectors = new Array(32).fill({ cel: { expression: 'true' } });
   const claim = { metadata: {}, status: {}, spec: { devices: { requests: [{ name: 'r', exactly: { selectors } }] } } };
-  const slice = { status: {}, spec: { driver: 'd', pool: { resourceSliceCount: 1 }, devices: [{ name: 'one' }] } };
+  const inventory = inventoryOf({ slices: [slice('p', [{}])], allocated: [] });
   const tools = {
     features: DEFAULT_FEATURES,
     clock: { nowMs: () => (nowMs += 100) },
     get: () => claim,
-    list: () => [slice],
+    list: () => [],
   };
-  const devices = claimedDevices(pod('a', { resourceClaims: [{ name: 'c', resourceClaimName: 'c' }] }), tools as never);
-  assert.equal(typeof devices === 'object' && devices.on(node), 'timed out trying to allocate devices');
+  const devices = claimedDevices(
+    pod('a', { resourceClaims: [{ name: 'c', resourceClaimName: 'c' }] }),
+    tools as never,
+    inventory,
+  );
+  assert.deepEqual(devices.type === 'claimed' && devices.on(node), {
+    type: 'exhausted',
+    message: 'timed out trying to allocate devices',
+  });
 });
 
 test("a huge request leaves a node's sums as they were", () => {

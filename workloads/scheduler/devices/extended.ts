@@ -45,6 +45,7 @@ export const extendedClaimsOf = (pod: Pod, tools: Tools): readonly ResourceClaim
 
 /** A claim for extended resources, and the requests in it that serve each container. */
 export interface ExtendedClaim {
+  readonly type: 'extended';
   readonly claim: ResourceClaim;
   readonly requestMappings: ContainerExtendedResourceRequest[];
 }
@@ -67,7 +68,11 @@ export function extendedClaimFor(pod: Pod, providers: Providers): ExtendedClaim 
     ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true }],
   };
   const type = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim' } as const;
-  return { claim: { ...type, metadata, spec: { devices: { requests } }, status: {} }, requestMappings };
+  return {
+    type: 'extended',
+    claim: { ...type, metadata, spec: { devices: { requests } }, status: {} },
+    requestMappings,
+  };
 }
 
 /** A request for devices, and the containers that get them. */

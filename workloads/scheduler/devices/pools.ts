@@ -1,74 +1,91 @@
-import type { DeviceTaint } from '../../../apiserver/api/resource/device-selectors.ts';
-import type { DeviceTaintRule } from '../../../apiserver/api/resource/device-taint-rule.ts';
-import type {
-  CounterRequirement,
-  Device,
-  ResourceSlice,
-  ResourceSliceSpec,
-} from '../../../apiserver/api/resource/resource-slice.ts';
-import { ownOf } from '../../../apiserver/scheme/json.ts';
+import { type Features, isAvailable } from '../../../apiserver/scheme/features.ts';
 import { groupBy, repeats } from '../../../apiserver/scheme/lists.ts';
-import { taintsByRules } from '../../controllers/resource/device-taints.ts';
-import { amountOf } from '../requests.ts';
+import { Counters } from './counters.ts';
+import type { Amounts, Slice } from './offers.ts';
+import { Usage } from './usage.ts';
 
-/** A device that a driver publishes. */
-export interface Offer {
-  readonly driver: string;
-  readonly pool: string;
-  readonly device: Device;
-  /** Returns its own taints and those of DeviceTaintRules. */
-  readonly taints: () => readonly DeviceTaint[];
-  /** The nodes that can use it. */
-  readonly reach: Pick<Device, 'nodeName' | 'nodeSelector' | 'allNodes'>;
-  /** The amounts that it takes from the shared counters of its pool, by counter. */
-  readonly consumes: ReadonlyMap<string, number>;
+/** A pool's devices for one node, or the reason why they cannot be allocated. */
+export type PoolOnNode =
+  | { readonly type: 'usable'; readonly slices: readonly Slice[]; readonly counters: Counters }
+  /** Its driver is still publishing it, its slices contradict each other, or it has moved to other nodes. */
+  | { readonly type: 'incomplete' | 'invalid' | 'outdated' };
+
+/** The facts about all slices of one generation. */
+interface Generation {
+  readonly sliceCount: number;
+  readonly isNewest: boolean;
+  readonly repeatsDevices: boolean;
+  readonly counters: Counters;
 }
 
-/** The newest generation of a driver's pool. */
-export interface Pool {
-  readonly offers: readonly Offer[];
-  readonly counters: ReadonlyMap<string, number>;
-  /** Why its devices cannot be allocated: its driver is still publishing it, or its slices contradict each other. */
-  readonly flaw: 'incomplete' | 'invalid' | undefined;
+/** The slices of a driver's pool, and the allocations of its devices. Either can exist without the other. */
+export class Pool {
+  readonly key: string;
+  readonly usage = new Usage<string>();
+  readonly #slices = new Set<Slice>();
+  /** Derived on first use after a change of the slices, so that publishing a large pool takes linear time. */
+  #generations: ReadonlyMap<bigint, Generation> | undefined;
+
+  constructor(key: string) {
+    this.key = key;
+  }
+
+  get isEmpty(): boolean {
+    return this.#slices.size === 0 && this.usage.isEmpty;
+  }
+
+  add(slice: Slice): void {
+    this.#slices.add(slice);
+    this.#generations = undefined;
+  }
+
+  remove(slice: Slice): void {
+    this.#slices.delete(slice);
+    this.#generations = undefined;
+  }
+
+  /** Adds or removes an allocation, which is exclusive if it has no share. */
+  count(device: string, share: Amounts | undefined, change: 1 | -1): void {
+    if (!this.usage.count(device, share, change)) return;
+    for (const { counters } of this.#generations?.values() ?? []) counters.count(device, change);
+  }
+
+  /**
+   * Returns the pool for a node, given the slices that reach it. Those of other nodes matter only if these are not
+   * complete by themselves. Source: dynamic-resource-allocation/structured GatherPools.
+   */
+  on(reaching: readonly Slice[], features: Features): PoolOnNode {
+    const newest = newestOf(reaching);
+    const slices = reaching.filter((one) => generationOf(one) === newest).sort((a, b) => (a.name < b.name ? -1 : 1));
+    const expected = slices[0]?.spec.pool.resourceSliceCount;
+    this.#generations ??= this.#deriveGenerations();
+    const whole = this.#generations.get(newest);
+    if (whole === undefined || (slices.length !== expected && !whole.isNewest)) return { type: 'outdated' };
+    if (slices.length !== expected && whole.sliceCount !== expected) return { type: 'incomplete' };
+    const counters = whole.sliceCount === expected ? whole.counters : new Counters(slices, this.usage);
+    if (whole.repeatsDevices && repeatsDevices(slices)) return { type: 'invalid' };
+    if (counters.isInvalid && isAvailable(features, { gate: 'DRAPartitionableDevices' })) return { type: 'invalid' };
+    return { type: 'usable', slices, counters };
+  }
+
+  #deriveGenerations(): ReadonlyMap<bigint, Generation> {
+    const all = [...this.#slices];
+    const newest = newestOf(all);
+    const generations = new Map<bigint, Generation>();
+    for (const [generation, slices] of groupBy(all, generationOf))
+      generations.set(generation, {
+        sliceCount: slices.length,
+        isNewest: generation === newest,
+        repeatsDevices: repeatsDevices(slices),
+        counters: new Counters(slices, this.usage),
+      });
+    return generations;
+  }
 }
 
-/** Returns the pools in the order in which they are tried: by name, but last if their devices have to be prepared. */
-export function poolsOf(slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): readonly Pool[] {
-  const specs = slices.map(({ spec }) => spec);
-  const pools = [...groupBy(specs, ({ driver, pool }) => `${driver} ${pool.name}`)]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, all]) => poolOf(all, rules));
-  const isSlow = ({ offers }: Pool): boolean => offers.some(({ device }) => device.bindingConditions?.length);
-  return [...pools.filter((pool) => !isSlow(pool)), ...pools.filter(isSlow)];
-}
+const generationOf = ({ spec }: Slice): bigint => BigInt(spec.pool.generation);
 
-function poolOf(all: readonly ResourceSliceSpec[], rules: readonly DeviceTaintRule[]): Pool {
-  const { driver, pool } = all.reduce((a, b) => (b.pool.generation > a.pool.generation ? b : a));
-  const specs = all.filter((spec) => spec.pool.generation === pool.generation);
-  const amounts = (set: string, counters: Readonly<Record<string, CounterRequirement>> = {}) =>
-    Object.entries(counters).map(
-      ([name, { value = '0' }]) => [`${driver} ${pool.name} ${set} ${name}`, amountOf(value)] as const,
-    );
-  const sets = specs.flatMap(({ sharedCounters = [] }) => sharedCounters);
-  const counters = new Map<string, number>(sets.flatMap((set) => amounts(set.name, set.counters)));
-  const offers = specs.flatMap((spec) =>
-    (spec.devices ?? []).map((device): Offer => {
-      const consumes = new Map(device.consumesCounters?.flatMap((one) => amounts(one.counterSet, one.counters)));
-      const id = { driver, pool: pool.name, device: device.name };
-      const taints = (): readonly DeviceTaint[] => [...(device.taints ?? []), ...taintsByRules(rules, id)];
-      return { ...id, device, taints, reach: spec.perDeviceNodeSelection ? device : spec, consumes };
-    }),
-  );
-  if (specs.length !== pool.resourceSliceCount) return { offers, counters, flaw: 'incomplete' };
-  const isInvalid =
-    repeats(offers.map(({ device }) => device.name)).includes(true) ||
-    repeats(sets.map(({ name }) => name)).includes(true) ||
-    offers.some(({ consumes }) => [...consumes.keys()].some((name) => !counters.has(name)));
-  return { offers, counters, flaw: isInvalid ? 'invalid' : undefined };
-}
+const newestOf = (slices: readonly Slice[]): bigint => slices.map(generationOf).reduce((a, b) => (b > a ? b : a));
 
-/** Returns an attribute or a capacity. A name without a domain is in the domain of the driver. */
-export function lookUp<T>(entries: Readonly<Record<string, T>> = {}, driver: string, name: string): T | undefined {
-  const short = name.startsWith(`${driver}/`) ? name.slice(driver.length + 1) : name;
-  return ownOf(entries, short) ?? ownOf(entries, `${driver}/${short}`);
-}
+const repeatsDevices = (slices: readonly Slice[]): boolean =>
+  repeats(slices.flatMap(({ offers }) => offers.map(({ device }) => device.name))).includes(true);

@@ -1,27 +1,21 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { deviceClass } from '../../../apiserver/api/resource/device-class.ts';
-import {
-  type AllocationResult,
-  type DeviceRequestAllocationResult,
-  type ResourceClaim,
-  resourceClaim,
-} from '../../../apiserver/api/resource/resource-claim.ts';
+import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import { isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { conflict } from '../../../apiserver/errors.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
-import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import {
   ALLOCATED_FINALIZER,
   addConsumer,
   isReservedFor,
   removeConsumers,
 } from '../../controllers/resource/pod-claims.ts';
+import { allocationOf } from './allocation.ts';
+import type { Choice } from './assignment.ts';
 import type { ClaimedDevices } from './claims.ts';
 import { extendedClaimsOf } from './extended.ts';
-import { type Choice, covers } from './search.ts';
 
 /** Allocates the claims that have no devices yet, and reserves all for the Pod. Errors: ApiError 409 after a change. */
 export async function reserveDevices(
@@ -31,7 +25,7 @@ export async function reserveDevices(
 ): Promise<void> {
   const { claims, on } = devices;
   const plan = on(node);
-  if (typeof plan === 'string') return;
+  if (plan.type !== 'fit') return;
   const choicesOf = (claim: ResourceClaim) => plan.choices.filter(({ alternative }) => alternative.claim === claim);
   for (const claim of claims)
     if (!isReservedFor(claim, pod)) await reserveClaim(tools, claim, { pod, node, own: choicesOf(claim) });
@@ -68,8 +62,7 @@ async function reserveClaim(
         'the claim has changed',
       );
     status.allocation ??= {
-      devices: { results: own.map((one) => resultOf(one, tools)), config: configOf(tools, claim, own) },
-      nodeSelector: selectorOf(own, node),
+      ...allocationOf(claim, own, { node, tools }),
       allocationTimestamp: isTimed ? timestamp(tools.clock.wallMs()) : undefined,
     };
     addConsumer(draft, pod);
@@ -101,43 +94,4 @@ export async function discardClaims(tools: Tools, claims: readonly ResourceClaim
     await unless(tools.update(resourceClaim, claim, unprotect), isNotFound);
     await tools.remove(resourceClaim, claim);
   }
-}
-
-function resultOf({ alternative, offer }: Choice, { random }: Tools): DeviceRequestAllocationResult {
-  const { name: request, adminAccess, tolerations } = alternative;
-  const { name: device, bindingConditions, bindingFailureConditions } = offer.device;
-  const share = alternative.shareOf(offer);
-  return {
-    ...{ request, driver: offer.driver, pool: offer.pool, device, adminAccess, tolerations },
-    ...{ bindingConditions, bindingFailureConditions },
-    ...(share && { shareID: random.uuid(), consumedCapacity: { ...share } }),
-  };
-}
-
-/** The configuration of the classes comes first, so that the claim's overrides it. */
-function configOf(
-  tools: Tools,
-  { spec }: ResourceClaim,
-  choices: readonly Choice[],
-): AllocationResult['devices']['config'] {
-  const used = [...new Set(choices.map(({ alternative }) => alternative))];
-  const fromClasses = [...groupBy(used, ({ deviceClassName }) => deviceClassName)].flatMap(([className, users]) =>
-    (tools.get(deviceClass, '', className)?.spec.config ?? []).map((one) => ({
-      ...one,
-      source: 'FromClass',
-      requests: users.map(({ name }) => name),
-    })),
-  );
-  const fromClaim = (spec.devices.config ?? []).filter(({ requests }) => used.some((one) => covers(requests, one)));
-  return [...fromClasses, ...fromClaim.map((one) => ({ ...one, source: 'FromClaim' }))];
-}
-
-/** Returns the nodes that can use all devices. Validation allows one term in the selector of a device. */
-function selectorOf(choices: readonly Choice[], { metadata: { name = '' } }: Node): AllocationResult['nodeSelector'] {
-  if (choices.some(({ offer }) => offer.reach.nodeName || offer.device.bindsToNode))
-    return { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] }] };
-  const terms = [...new Set(choices.flatMap(({ offer }) => offer.reach.nodeSelector?.nodeSelectorTerms ?? []))];
-  if (terms.length === 0) return undefined;
-  const matchExpressions = terms.flatMap((term) => term.matchExpressions ?? []);
-  return { nodeSelectorTerms: [{ matchExpressions, matchFields: terms.flatMap((term) => term.matchFields ?? []) }] };
 }

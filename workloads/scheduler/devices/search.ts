@@ -1,108 +1,105 @@
-import type { DeviceSubRequest, ResourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
-import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
-import type { Json } from '../../../apiserver/scheme/json.ts';
-import { WORKLOAD_LIMITS } from '../../limits.ts';
-import type { Inventory } from './inventory.ts';
-import { lookUp, type Offer } from './pools.ts';
-import type { DeviceFilter } from './selection.ts';
+import { memoize } from '../../lookups.ts';
+import { constrainsAll, type PendingClaim } from './alternatives.ts';
+import { Assignment, type Choice } from './assignment.ts';
+import { type Demand, type Demands, demandsOf, MAX_DEVICES_PER_CLAIM, type SearchScope } from './demands.ts';
+import type { Candidate } from './inventory.ts';
+import { mayFit } from './look-ahead.ts';
+import { deviceId } from './offers.ts';
+import { NO_FIT, type Rejection, unfit } from './rejection.ts';
 
-/** One way to satisfy a request of a claim. The name of a subrequest is `request/subrequest`. */
-export interface Alternative extends DeviceSubRequest, DeviceFilter {
-  readonly claim: ResourceClaim;
-  readonly adminAccess?: boolean | undefined;
-}
-
-export interface Choice {
-  readonly alternative: Alternative;
-  readonly offer: Offer;
-}
-
-/** Source: resource/v1 AllocationResultsMaxSize. */
-export const MAX_DEVICES_PER_CLAIM = 32;
+export type SearchResult = { readonly type: 'fit'; readonly choices: readonly Choice[] } | Rejection;
 
 /**
- * Chooses devices among `offers` for all requests, each given as its alternatives in order of preference. Returns
- * undefined if there is no solution, or none within the limit of steps. The inventory is unchanged afterwards.
- * `checkTime` throws to end the search. Source: dynamic-resource-allocation/structured.
+ * Chooses devices for all claims on a node. The result is the first solution or error in the order of requests,
+ * alternatives and devices. Call it within `Budget.run`. Source: dynamic-resource-allocation/structured.
  */
-export function chooseDevices(
-  requests: readonly (readonly Alternative[])[],
-  offers: readonly Offer[],
-  { inventory, checkTime }: { readonly inventory: Inventory; readonly checkTime: () => void },
-): readonly Choice[] | undefined {
-  const chosen: Choice[] = [];
-  let steps = 0;
-
-  const isFree = ({ adminAccess, claim, shareOf }: Alternative, offer: Offer): boolean =>
-    adminAccess
-      ? shareOf(offer) !== undefined || !chosen.some((one) => one.offer === offer && one.alternative.claim === claim)
-      : inventory.isFree(offer, shareOf(offer));
-
-  const satisfy = (index: number): readonly Choice[] | undefined => {
-    const alternatives = requests[index];
-    if (alternatives === undefined) return [...chosen];
-    for (const alternative of alternatives) {
-      checkTime();
-      const { allocationMode, accepts, toleratesTaints, shareOf } = alternative;
-      // A request for all devices leaves out shared ones that are full, but fails on one that is taken or tainted.
-      const isMeant = (offer: Offer): boolean => accepts(offer) && (!shareOf(offer) || isFree(alternative, offer));
-      const count = allocationMode === 'All' ? offers.filter(isMeant).length : Number(alternative.count ?? 1);
-      // Selectors are costly, so the search for a single device evaluates them only until one matches.
-      const usable = offers.filter(
-        (offer) => isFree(alternative, offer) && toleratesTaints(offer) && (count === 1 || accepts(offer)),
-      );
-      const total = count + chosen.filter((one) => one.alternative.claim === alternative.claim).length;
-      const found = count > 0 && total <= MAX_DEVICES_PER_CLAIM && pick(alternative, usable, count, index);
-      if (found) return found;
-    }
-    return undefined;
-  };
-
-  const pick = (
-    alternative: Alternative,
-    usable: readonly Offer[],
-    count: number,
-    index: number,
-  ): readonly Choice[] | undefined => {
-    if (count === 0) return satisfy(index + 1);
-    const isCounted = !alternative.adminAccess;
-    for (const [i, offer] of usable.entries()) {
-      if (!alternative.accepts(offer)) continue;
-      if (usable.length - i < count || ++steps > WORKLOAD_LIMITS.deviceSearchSteps) break;
-      checkTime();
-      if (!isFree(alternative, offer) || !meetsConstraints({ alternative, offer }, chosen)) continue;
-      chosen.push({ alternative, offer });
-      if (isCounted) inventory.count(offer, alternative.shareOf(offer), 1);
-      try {
-        const found = pick(alternative, usable.slice(i + 1), count - 1, index);
-        if (found !== undefined) return found;
-      } finally {
-        chosen.pop();
-        if (isCounted) inventory.count(offer, alternative.shareOf(offer), -1);
-      }
-    }
-    return undefined;
-  };
-
-  return satisfy(0);
+export function chooseDevices(claims: readonly PendingClaim[], scope: SearchScope): SearchResult {
+  const demands = demandsOf(claims, scope);
+  if (demands.type !== 'demands') return demands;
+  const result = new Search(demands.requests, scope).satisfy(0);
+  if (result !== undefined) return result;
+  const hasInvalid = scope.flaws.some(({ type }) => type === 'invalid');
+  return hasInvalid ? unfit('invalid resource pools were encountered') : NO_FIT;
 }
 
-/** Reports whether a list of request names, as in a constraint or a configuration, covers an alternative. */
-export const covers = (requests: readonly string[] = [], { name }: Alternative): boolean =>
-  requests.length === 0 || requests.some((request) => name === request || name.startsWith(`${request}/`));
+/** Devices of one kind are interchangeable: where one of them leads to a dead end, so do the others. */
+type Kind = string | Candidate;
 
-function meetsConstraints({ alternative, offer }: Choice, chosen: readonly Choice[]): boolean {
-  const { claim } = alternative;
-  return (claim.spec.devices.constraints ?? []).every(({ requests, matchAttribute, distinctAttribute }) => {
-    if (!covers(requests, alternative)) return true;
-    const attributeOf = ({ device, driver }: Offer): string | undefined => {
-      const value = lookUp(device.attributes, driver, matchAttribute ?? distinctAttribute ?? '');
-      return value && sortedJson(value as Json);
-    };
-    const own = attributeOf(offer);
-    const others = chosen.filter((one) => one.alternative.claim === claim && covers(requests, one.alternative));
-    return (
-      own !== undefined && others.every((one) => (attributeOf(one.offer) === own) === (matchAttribute !== undefined))
-    );
-  });
+/** A depth-first search that skips only branches without a result. Its methods return undefined at a dead end. */
+class Search {
+  readonly #requests: Demands;
+  readonly #scope: SearchScope;
+  readonly #assignment: Assignment;
+  readonly #signatureOf = memoize((candidate: Candidate) => this.#signature(candidate));
+  /** Looking ahead evaluates all selectors, so it starts only when the first choices have failed. */
+  #hasBacktracked = false;
+
+  constructor(requests: Demands, scope: SearchScope) {
+    this.#requests = requests;
+    this.#scope = scope;
+    this.#assignment = new Assignment(scope);
+  }
+
+  /** Satisfies the requests from an index on. */
+  satisfy(index: number): SearchResult | undefined {
+    const demands = this.#requests[index];
+    if (demands === undefined) return { type: 'fit', choices: this.#assignment.choices };
+    for (const demand of demands) {
+      if (this.#assignment.sizeOf(demand.alternative.claim) + demand.count > MAX_DEVICES_PER_CLAIM) continue;
+      const result = this.#pick(demand, index);
+      if (result !== undefined) return result;
+    }
+    return undefined;
+  }
+
+  /** `excluded` has the kinds that have failed in place of an earlier device of this demand. */
+  #pick(demand: Demand, index: number, excluded?: ReadonlySet<Kind>): SearchResult | undefined {
+    const { alternative, count, candidates, start } = demand;
+    if (count === 0) return this.satisfy(index + 1);
+    if (this.#hasBacktracked && !this.#mayFit(demand, index)) return undefined;
+    this.#scope.budget.checkDepth(this.#assignment.choices.length);
+    const failed = new Set(excluded);
+    // A request for all devices cannot skip one.
+    const end = alternative.request.allocationMode === 'All' ? start + 1 : candidates.length;
+    for (let i = start; i < end; i++) {
+      const candidate = candidates[i] as Candidate;
+      const choice = this.#assignment.consider(alternative, candidate);
+      if (choice === undefined) continue;
+      if (choice.type !== 'choice') return choice;
+      if (failed.size > 0 && failed.has(this.#kindOf(candidate))) continue;
+      const isChecked = this.#hasBacktracked;
+      this.#assignment.push(choice);
+      const result = this.#pick({ alternative, count: count - 1, candidates, start: i + 1 }, index, failed);
+      if (result !== undefined) return result;
+      this.#assignment.pop();
+      this.#hasBacktracked = true;
+      if (!isChecked && !this.#mayFit(demand, index)) return undefined;
+      failed.add(this.#kindOf(candidate));
+    }
+    return undefined;
+  }
+
+  #mayFit(demand: Demand, index: number): boolean {
+    const remaining = [[demand], ...this.#requests.slice(index + 1)];
+    return mayFit(remaining, { assignment: this.#assignment, budget: this.#scope.budget });
+  }
+
+  #kindOf(candidate: Candidate): Kind {
+    const isUsed = candidate.use || this.#assignment.choices.some((one) => one.candidate === candidate);
+    return isUsed ? candidate : this.#signatureOf(candidate);
+  }
+
+  /** Returns everything that the search reads of an unused device. */
+  #signature({ offer }: Candidate): string {
+    const { node, budget } = this.#scope;
+    const verdicts = this.#requests.flat().map(({ alternative }) => {
+      budget.step();
+      const values = alternative.constraints.map((one) => [one.isList(offer), one.valuesOf(offer)]);
+      const verdict = alternative.judge(offer, node);
+      // The order of such devices decides whether the request meets a taken device first, or an error.
+      return constrainsAll(alternative) && verdict.type !== 'unsuitable' ? deviceId(offer) : [verdict, values];
+    });
+    const { allowMultipleAllocations, capacity = {} } = offer.device;
+    return JSON.stringify([verdicts, [...offer.consumes].join(), allowMultipleAllocations && capacity]);
+  }
 }

@@ -1,56 +1,45 @@
 import { compileDeviceExpression } from '../../../apiserver/api/resource/device-expressions.ts';
 import type { DeviceSelector } from '../../../apiserver/api/resource/device-selectors.ts';
-import type { DeviceSubRequest } from '../../../apiserver/api/resource/resource-claim.ts';
 import type { DeviceAttribute } from '../../../apiserver/api/resource/resource-slice.ts';
-import { EvaluationError } from '../../../apiserver/cel/errors.ts';
+import { CostExceeded, EvaluationError, ExpressionError } from '../../../apiserver/cel/errors.ts';
 import { compileExpression, type Program } from '../../../apiserver/cel/program.ts';
 import { STRING } from '../../../apiserver/cel/types.ts';
-import { Table, type Value } from '../../../apiserver/cel/values.ts';
-import { type Features, isAvailable } from '../../../apiserver/scheme/features.ts';
+import { List, Table, typeNameOf, type Value } from '../../../apiserver/cel/values.ts';
 import { memoize } from '../../lookups.ts';
-import { tolerates } from '../node-match.ts';
-import { type Share, shareOf } from './capacity.ts';
-import type { Offer } from './pools.ts';
+import type { Budget } from './budget.ts';
+import { deviceId, effectiveEntries, type Offer, qualify } from './offers.ts';
+import { allocationError, type Rejection } from './rejection.ts';
 
-/** Other effects, also those of later releases, do not prevent an allocation. */
-const REPELLING = ['NoSchedule', 'NoExecute'];
+export type Selection = { readonly type: 'selected' } | { readonly type: 'unsuitable' } | Rejection;
 
-/** How a request relates to each device. */
-export interface DeviceFilter {
-  /** Reports whether the device suits the request. Throws the errors of CEL and `checkTime`. */
-  readonly accepts: (offer: Offer) => boolean;
-  readonly toleratesTaints: (offer: Offer) => boolean;
-  /** Returns what the request consumes of a device that it accepts; undefined if the device is not shared. */
-  readonly shareOf: (offer: Offer) => Share | undefined;
-}
+const MISSING_KEY_HINT =
+  '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields';
 
-export function deviceFilter(
-  { selectors = [], tolerations, capacity }: Pick<DeviceSubRequest, 'selectors' | 'tolerations' | 'capacity'>,
-  classSelectors: readonly DeviceSelector[],
-  { checkTime, features }: { readonly checkTime: () => void; readonly features: Features },
-): DeviceFilter {
-  const expressions = [...classSelectors, ...selectors].flatMap(({ cel }) => cel?.expression ?? []);
-  const programs: Program[] = [];
-  const mayShare = isAvailable(features, { gate: 'DRAConsumableCapacity' });
-  const mayWait = isAvailable(features, { gate: 'DRADeviceBindingConditions' });
-  const consumed = memoize((offer: Offer) => shareOf(offer, capacity));
-  const accepts = (offer: Offer): boolean =>
-    (mayWait || !offer.device.bindingConditions?.length) &&
-    consumed(offer) !== undefined &&
-    expressions.every((expression, i) => {
-      checkTime();
-      return selects((programs[i] ??= compileDeviceExpression(expression)), offer);
-    });
-  return {
-    accepts: memoize(accepts),
-    toleratesTaints: memoize((offer: Offer) =>
-      offer.taints().every((taint) => !REPELLING.includes(taint.effect) || tolerates(tolerations, taint)),
-    ),
-    shareOf: (offer) => (mayShare && offer.device.allowMultipleAllocations ? consumed(offer) : undefined),
+/** Returns a function that evaluates selectors for a device. `owner` names their class or claim in errors. */
+export function deviceSelection(
+  selectors: readonly DeviceSelector[],
+  { owner, budget }: { readonly owner: string; readonly budget: Budget },
+): (offer: Offer) => Selection {
+  const programOf = memoize(({ cel }: DeviceSelector) => compileDeviceExpression(cel?.expression ?? ''));
+  return (offer) => {
+    for (const [i, selector] of selectors.entries()) {
+      budget.checkTime();
+      try {
+        if (!selects(programOf(selector), offer)) return { type: 'unsuitable' };
+      } catch (error) {
+        const where = `${owner}: selector #${i}`;
+        if (error instanceof ExpressionError)
+          return allocationError(`${where}: CEL compile error: ${error.explanation}`);
+        if (!(error instanceof EvaluationError || error instanceof CostExceeded)) throw error;
+        const hint = error.message.includes('no such key:') ? MISSING_KEY_HINT : '';
+        return allocationError(`${where} on device ${deviceId(offer)}: CEL runtime error: ${error.message}${hint}`);
+      }
+    }
+    return { type: 'selected' };
   };
 }
 
-function selects(program: Program, { driver, device }: Offer): boolean {
+function selects(program: Program, { slice: { driver }, device }: Offer): boolean {
   const value = new Table([
     ['driver', driver],
     ['attributes', byDomain(driver, device.attributes, attributeValue)],
@@ -58,8 +47,8 @@ function selects(program: Program, { driver, device }: Offer): boolean {
     ['allowMultipleAllocations', device.allowMultipleAllocations === true],
   ]);
   const result = program.run({ device: value });
-  if (typeof result !== 'boolean') throw new EvaluationError('the result is not a bool');
-  return result;
+  if (typeof result === 'boolean') return result;
+  throw new EvaluationError(`CEL result of type ${typeNameOf(result)} could not be converted to bool`);
 }
 
 /** An unknown domain is an empty map. CEL recognizes maps by their class, hence the subclass. */
@@ -75,16 +64,19 @@ function byDomain<T>(
   convert: (one: T) => Value,
 ): Value {
   const domains = new Map<string, [string, Value][]>();
-  for (const [name, one] of Object.entries(entries ?? {})) {
-    const [domain = '', id = ''] = name.includes('/') ? name.split('/') : [driver, name];
+  for (const [name, one] of effectiveEntries(entries, driver)) {
+    const [domain = '', id = ''] = qualify(name, driver).split('/');
     domains.set(domain, [...(domains.get(domain) ?? []), [id, convert(one)]]);
   }
   return new Domains([...domains].map(([domain, values]) => [domain, new Table(values)]));
 }
 
-function attributeValue({ int, bool, string, version }: DeviceAttribute): Value {
+function attributeValue({ int, ints, bool, bools, string, strings, version, versions }: DeviceAttribute): Value {
   if (int !== undefined) return BigInt(int);
-  return version === undefined ? (bool ?? string ?? null) : parse('semver', version);
+  if (ints !== undefined) return new List(ints.map((one) => BigInt(one)));
+  if (version !== undefined) return parse('semver', version);
+  if (versions !== undefined) return new List(versions.map((one) => parse('semver', one)));
+  return bool ?? string ?? new List(bools ?? strings ?? []);
 }
 
 const parsers: { quantity?: Program; semver?: Program } = {};
