@@ -93,6 +93,7 @@ const MAY_IMPORT = {
       'chaos/cluster/site',
     ],
     'apiserver', // for the protobuf form of the kinds
+    'workloads', // for the device allocator, which is measured without a server
   ],
   test: [
     ...CORE,
