@@ -1,5 +1,6 @@
+import type { Features } from '../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
-import { constrainsAll } from './alternatives.ts';
+import { claimLabel, constrainsAll, isShared } from './alternatives.ts';
 import type { Assignment, Choice } from './assignment.ts';
 import type { Budget } from './budget.ts';
 import type { Constraint } from './constraints.ts';
@@ -16,6 +17,7 @@ interface Need {
 interface State {
   readonly assignment: Assignment;
   readonly budget: Budget;
+  readonly features: Features;
 }
 
 /** Something that choices compete for, and how many choices like a given one it can serve. */
@@ -88,6 +90,8 @@ function mayMeet(constraint: Constraint, needs: readonly Need[], state: State): 
 function haveDevices(needs: readonly Need[], state: State): boolean {
   const hasCounters = needs.some(({ choices }) => choices.some(({ candidate }) => candidate.offer.consumes.size > 0));
   if (hasCounters && !haveSlots(needs, (choice) => counterSlot(choice, state), state)) return false;
+  const hasAdmin = needs.some(({ choices }) => choices[0]?.alternative.request.adminAccess);
+  if (hasAdmin && !haveSlots(needs, (choice) => claimSlot(choice, state), state)) return false;
   return haveSlots(needs, (choice) => deviceSlot(choice, state), state);
 }
 
@@ -97,6 +101,13 @@ function deviceSlot({ alternative, candidate, share }: Choice, { assignment }: S
   if (share === undefined) return { key: candidate, size: 1 };
   const { key, size } = scarcest(share.amounts, (name) => assignment.capacityLeft(candidate, name));
   return { key: `${deviceId(candidate.offer)} ${key}`, size };
+}
+
+/** Admin access competes for a device only within its claim. */
+function claimSlot({ alternative, candidate: { offer } }: Choice, { features }: State): Slot {
+  return isShared(offer, features)
+    ? UNLIMITED
+    : { key: `${claimLabel(alternative.claim)} ${deviceId(offer)}`, size: 1 };
 }
 
 function counterSlot({ alternative, candidate, share }: Choice, { assignment }: State): Slot {

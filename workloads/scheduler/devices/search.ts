@@ -81,7 +81,8 @@ class Search {
 
   #mayFit(demand: Demand, index: number): boolean {
     const remaining = [[demand], ...this.#requests.slice(index + 1)];
-    return mayFit(remaining, { assignment: this.#assignment, budget: this.#scope.budget });
+    const { budget, features } = this.#scope;
+    return mayFit(remaining, { assignment: this.#assignment, budget, features });
   }
 
   #kindOf(candidate: Candidate): Kind {

@@ -61,6 +61,13 @@ const PROBLEMS: Record<string, (size: number, count: number) => Problem> = {
     devices: times(3, (i) => group(i, size)).flat(),
     claims: [claim('a', [{ count: size }, { count: size, ...where('< 2') }]), claim('b', [{ count, ...where('< 1') }])],
   }),
+  'a group for requests with and without admin access': (size, count) => ({
+    devices: [...group(0, size), ...times(20, (i) => group(i + 1, 1)).flat()],
+    claims: [
+      claim('a', [{ count: 8 }]),
+      claim('b', [{ adminAccess: true }, { count: count - 1 }], { constraints: [MATCH] }),
+    ],
+  }),
   'distinct groups': (size, count) => ({
     devices: times(size, (i) => group(i, 4)).flat(),
     claims: [claim('c', [{ count: count - 3 }, { count: 3, ...where('< 3') }], { constraints: [DISTINCT] })],
