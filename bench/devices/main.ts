@@ -32,6 +32,7 @@ Each node has eight devices, half of them allocated. As in the scheduler, up to 
 export async function benchDevices(args: readonly string[]): Promise<number> {
   parseFlags(args.slice(1), {}, []);
   process.stdout.write(`${machineText(thisMachine())}\n`);
+  cpuMsPerPod(WORKLOAD_LIMITS.comparedNodes); // Otherwise the first row would include the JIT compiler.
   for (const count of NODE_COUNTS)
     process.stdout.write(`${count} nodes: ${cpuMsPerPod(count).toFixed(1)} ms per Pod\n`);
   return 0;
