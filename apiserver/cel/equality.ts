@@ -24,6 +24,7 @@ import {
  * types are never equal.
  */
 export function equal(a: Value, b: Value): boolean {
+  if (typeof a === 'string' && typeof b === 'string' && a.length === b.length) countWork(a.length >> 9);
   if (a === b) return true;
   if (a === null || b === null) return false;
   if (isNumber(a) && isNumber(b)) return compareNumbers(a, b) === 0;
@@ -78,6 +79,7 @@ function equalObjects(a: Data, b: Data): boolean {
   return Object.entries(a.json).every(([name, one]) => {
     if (one === undefined) return true;
     const other = ownOf(b.json, name);
+    countWork(name.length >> 2);
     const key = escapedName(name);
     const field = a.type.fields?.get(key ?? '');
     if (field !== undefined && (one === null || other === null)) return one === (other ?? null);

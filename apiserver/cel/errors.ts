@@ -14,6 +14,9 @@ export class EvaluationError extends Error {
   }
 }
 
+/** Thrown when an expression reads data that does not have its schema's type or format. */
+export class InvalidData extends EvaluationError {}
+
 /** Thrown when an expression exceeds its cost limit. No operator can absorb this error. */
 export class CostExceeded extends Error {
   override readonly name = 'CostExceeded';

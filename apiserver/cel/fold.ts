@@ -1,3 +1,4 @@
+import { countWork } from '../scheme/work.ts';
 import { keyText } from './access.ts';
 import { spendUnresolved } from './call.ts';
 import { LIST, selfComparison } from './call-cost.ts';
@@ -31,7 +32,9 @@ export function runFold(fold: Fold, frame: Frame): Value {
   const { macro } = fold;
   if (macro === 'optMap' || macro === 'optFlatMap') return mapOptional(fold, frame);
   if (macro === 'bind') return bind(fold, frame);
-  const over = fold.range(frame);
+  const range = fold.range(frame);
+  // cel-go skips a loop over anything of size 0 before it checks the type.
+  const over = range === '' || (range instanceof Uint8Array && range.length === 0) ? new List([]) : range;
   if (fold.both && !(over instanceof List || isDictionary(over)))
     throw new EvaluationError(`unsupported comprehension range type: ${goTypeOf(over)}`);
   const elements = elementsOf(over);
@@ -106,9 +109,10 @@ function collected(fold: Fold, size: number, at: At, frame: Frame): Value {
     const value = result === undefined ? element : result(frame);
     spend(frame, macro === 'transformMap' ? 3 : macro === 'transformMapEntry' ? 2 : step);
     if (macro === 'transformMap' || macro === 'sortBy') entries.push([element, value]);
-    else if (macro === 'transformMapEntry' && value !== null && isDictionary(value))
-      entries.push(...value.keys().map((key) => [key, value.get(key) ?? null] as const));
-    else if (macro === 'transformMapEntry')
+    else if (macro === 'transformMapEntry' && value !== null && isDictionary(value)) {
+      countWork(10 * value.size);
+      for (const key of value.keys()) entries.push([key, value.get(key) ?? null]);
+    } else if (macro === 'transformMapEntry')
       throw new EvaluationError(`no such overload: cel.@mapInsert(map, ${typeNameOf(value)})`);
     else kept.push(value);
   }

@@ -52,7 +52,7 @@ export function timestampText({ nanos, offsetMinutes }: Timestamp): string {
   const size = Math.abs(offsetMinutes);
   const offset = [Math.floor(size / 60), size % 60].map((part) => String(part).padStart(2, '0')).join(':');
   const zone = size === 0 ? 'Z' : (offsetMinutes < 0 ? '-' : '+') + offset;
-  return new Date(ms + 60_000 * offsetMinutes).toISOString().slice(0, 19) + fraction + zone;
+  return new Date(ms + 60_000 * offsetMinutes).toISOString().replace(/^\+0|\..*/g, '') + fraction + zone;
 }
 
 /** Formats a duration in seconds, with the precision of a double. */

@@ -1,7 +1,7 @@
 import { durationNanos } from '../scheme/formats.ts';
 import { type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { countWork } from '../scheme/work.ts';
-import { EvaluationError } from './errors.ts';
+import { EvaluationError, InvalidData } from './errors.ts';
 import { mismatchOf } from './schema-types.ts';
 import { Duration, parseTimestamp, Timestamp } from './times.ts';
 import { DYN, fieldOf, type Type } from './types.ts';
@@ -155,7 +155,10 @@ export const isKey = (value: Value): boolean => typeof value !== 'object' || val
 
 /** Numbers that are equal are one key, whatever their types. */
 export function keyId(key: Value): string {
-  if (typeof key === 'string') return `s${key}`;
+  if (typeof key === 'string') {
+    countWork(key.length >> 6);
+    return `s${key}`;
+  }
   if (typeof key === 'boolean') return `b${key}`;
   if (typeof key === 'bigint') return `n${key}`;
   if (key instanceof Uint) return `n${key.value}`;
@@ -211,10 +214,10 @@ export function forgetKeys(): void {
   listedKeys.clear();
 }
 
-/** Converts a part of an object to a value. Errors: EvaluationError if it does not fit a schema's type. */
+/** Converts a part of an object to a value. Errors: InvalidData if it does not fit a schema's type. */
 export function valueFrom(json: Json, type: Type): Value {
   const mismatch = type.minBytes === undefined ? undefined : mismatchOf(json, type);
-  if (mismatch !== undefined) throw new EvaluationError(`invalid data, ${mismatch}`);
+  if (mismatch !== undefined) throw new InvalidData(`invalid data, ${mismatch}`);
   if (json === null || typeof json === 'boolean') return json;
   if (typeof json === 'number' || typeof json === 'bigint') {
     if (type.kind === 'double') return Number(json);
@@ -246,7 +249,7 @@ function textValue(text: string, type: Type): Value {
 }
 
 function unreadable(what: string): never {
-  throw new EvaluationError(`Invalid ${what}`);
+  throw new InvalidData(`Invalid ${what}`);
 }
 
 /** Returns the length in code points. */

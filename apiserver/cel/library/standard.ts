@@ -85,12 +85,11 @@ const ORDERS: readonly (readonly [string, (order: number) => boolean])[] = [
   ['_>=_', (order) => order >= 0],
 ];
 
+/** In cel-go's order too: each type with itself, and a number then with the other numbers. */
 const comparisons: readonly WrittenOverload[] = ORDERS.flatMap(([name, holds]) =>
-  [
-    ...COMPARABLE.map((type) => [type, type]),
-    ...NUMBERS.flatMap((a) => NUMBERS.filter((b) => b !== a).map((b) => [a, b])),
-  ].map(([a, b]) =>
-    overload(`${name}(${a}, ${b}): bool`, (left: Value, right: Value) => holds(compare(left, right) ?? Number.NaN)),
+  COMPARABLE.flatMap((a) => (NUMBERS.includes(a) ? [...new Set([a, ...NUMBERS])] : [a]).map((b) => [a, b])).map(
+    ([a, b]) =>
+      overload(`${name}(${a}, ${b}): bool`, (left: Value, right: Value) => holds(compare(left, right) ?? Number.NaN)),
   ),
 );
 

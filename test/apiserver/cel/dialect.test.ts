@@ -50,6 +50,8 @@ const newIn = (release: Release): Origin => ({ serves: (wanted) => isAvailable(f
 
 for (const source of [
   '!has(self.unset)',
+  "dyn('').all(x, false)",
+  '[].filter(x, x >= 1u) + [1] == [1]',
   'has(dyn(self).raw)',
   "string(duration('100ns')) == '0.0000001s'",
   "self.period == duration('48h')",
