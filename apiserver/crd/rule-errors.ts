@@ -44,24 +44,18 @@ export function ruleFormErrors(schema: JSONSchemaProps, path: string): readonly 
 
 const hasBreaks = (text: string): boolean => /[\n\r]/.test(text);
 
-/** Which rules are checked, and how. */
-interface RuleChecks {
-  /** Paths of the schemas with other errors. Their rules are skipped. */
-  readonly broken: ReadonlySet<string>;
-  /** If false, only the total cost is limited. */
-  readonly limitsEachRule: boolean;
-}
-
-/** Compiles every rule, and rejects those that may cost too much. */
-export function* ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleChecks): Steps<readonly FieldError[]> {
+/** Compiles every rule, and rejects those that may cost too much. Skips the schemas at the `broken` paths. */
+export function* ruleErrors(
+  schema: JSONSchemaProps,
+  path: string,
+  broken: ReadonlySet<string>,
+): Steps<readonly FieldError[]> {
   if (!hasRules(schema)) return [];
-  const untyped = untypedRules(schema, path).filter(
-    ({ field }) => !checks.broken.has(field.slice(0, -WORD.length - 1)),
-  );
+  const untyped = untypedRules(schema, path).filter(({ field }) => !broken.has(field.slice(0, -WORD.length - 1)));
   yield;
   const tree = yield* ruleTree(schema, { origin: WRITTEN });
   if (tree === undefined) return untyped;
-  const total: Total = { ...checks, cost: 0, expensive: [], errors: untyped };
+  const total: Total = { broken, cost: 0, expensive: [], errors: untyped };
   yield* visit(tree, path, 1, undefined, total);
   if (total.cost <= CEL_LIMITS.schemaEstimate) return total.errors;
   const byCost = [...total.expensive].sort((a, b) => b.cost - a.cost).slice(0, 4);
@@ -95,7 +89,8 @@ function isUntyped(schema: JSONSchemaProps): boolean {
   return !schema.type || (typeof inner === 'object' && !Array.isArray(inner) && isUntyped(inner));
 }
 
-interface Total extends RuleChecks {
+interface Total {
+  readonly broken: ReadonlySet<string>;
   cost: number;
   readonly expensive: { readonly at: string; readonly cost: number }[];
   readonly errors: FieldError[];
@@ -159,7 +154,7 @@ function checkRule(
 function spend(total: Total, at: string, cost: number, name: string): void {
   total.cost += cost;
   if (cost >= CEL_LIMITS.schemaEstimate / 100) total.expensive.push({ at, cost });
-  if (total.limitsEachRule && cost > CEL_LIMITS.ruleEstimate)
+  if (cost > CEL_LIMITS.ruleEstimate)
     total.errors.push(fieldForbidden(at, tooExpensive(name, cost, CEL_LIMITS.ruleEstimate)));
 }
 

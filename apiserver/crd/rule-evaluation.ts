@@ -1,5 +1,5 @@
 import type { ValidationRule } from '../api/apiextensions/crd-schema.ts';
-import { CostExceeded, EvaluationError } from '../cel/errors.ts';
+import { CostExceeded, EvaluationError, InvalidData } from '../cel/errors.ts';
 import { CEL_LIMITS } from '../cel/limits.ts';
 import { Budget } from '../cel/program.ts';
 import { Optional, type Value, valueFrom } from '../cel/values.ts';
@@ -137,6 +137,8 @@ function evaluate(rule: Rule, node: RuleNode, place: Place, run: Evaluation): Fi
       run.over = true;
       return fail(`validation ${OUT_OF_BUDGET}`);
     }
+    // Otherwise, a rule that reads such a value from oldSelf would reject every update of the object.
+    if (error instanceof InvalidData && run.ratchets && place.unchanged()) return undefined;
     if (error instanceof CostExceeded) {
       run.over = true;
       return fail(

@@ -50,7 +50,7 @@ export interface SchemaContext {
   readonly waivers: Waivers;
   /** A version with this schema has the status subresource. */
   readonly hasStatus: boolean;
-  /** The stored CRD has the same schema, so the cost limit for a single rule does not apply. */
+  /** The stored CRD has the same schema, so its defaults and rules stay valid, even if this release would reject them. */
   readonly isUnchanged: boolean;
 }
 
@@ -80,10 +80,11 @@ export function* schemaErrors(
     return root.length + errors.length > 0 ? [...root, ...errors] : [fieldInvalid(path, '', unsupported)];
   yield;
   let found = structuralErrors(schema, path);
+  if (isUnchanged) return [...root, ...found, ...errors];
   yield;
   if (found.length === 0) found = yield* defaultErrors(schema, path, { allowsUnknownFields: waivers.prunedDefaults });
   yield;
-  const rules = found.length === 0 ? yield* ruleErrors(schema, path, { broken, limitsEachRule: !isUnchanged }) : [];
+  const rules = found.length === 0 ? yield* ruleErrors(schema, path, broken) : [];
   return [...root, ...found, ...errors, ...rules];
 }
 

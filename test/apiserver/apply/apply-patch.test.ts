@@ -212,3 +212,24 @@ it('of two entries of one manager, the last counts', () => {
     [{ 'f:tags': {} }],
   );
 });
+
+it('a manager in a removed version fails applies to a custom resource until any other write', () => {
+  const applier = { manager: 'a', time: '2026-01-01T00:00:00Z', force: true };
+  const entry = {
+    manager: 'b',
+    operation: 'Apply',
+    apiVersion: 'test.io/v0',
+    fieldsType: 'FieldsV1',
+    fieldsV1: { 'f:size': {} },
+  };
+  const live: KubeObject = { ...kind.empty(), metadata: { managedFields: [entry] }, size: 1 };
+  const applied = (to: KubeObject, of = kind) =>
+    finish(applyPatch(of, to, { ...kind.empty(), size: 2 }, applier))['size'];
+  assert.throws(() => applied(live), /invalid group\/version: test.io\/v0/);
+  assert.equal(applied(live, { ...kind, schemaChanges: false }), 2);
+  for (const before of [live, undefined]) {
+    const written = structuredClone(live);
+    finish(trackUpdate(kind, before, written, applier));
+    assert.equal(applied(written), 2);
+  }
+});

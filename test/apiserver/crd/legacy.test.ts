@@ -40,6 +40,8 @@ describe('a stored CRD that would be rejected today can be updated', () => {
     'a set of granular objects': widgetCrd(spec(set({ type: 'object' }))),
     'a set of nullable items': widgetCrd(spec(set({ ...text, nullable: true }))),
     'a costly rule': widgetCrd(spec(costly)),
+    'rules above the total cost': widgetCrd(spec({ ...costly, maxItems: 20_000 })),
+    'a default that fails a rule': widgetCrd(spec({ ...costly, maxItems: 2, default: [1, 2] })),
     'nine selectable fields': widgetCrd(object(Object.fromEntries(names.map((name) => [name, text]))), {}, nine),
     'an unknown review version': widgetCrd(undefined, webhook('', 'v9')),
   };

@@ -41,3 +41,15 @@ test('rules that do not compile, or may cost too much, are rejected with the CRD
   const costly = wrong({ rule: 'self.tags.all(a, self.tags.all(b, a != b))' });
   assert.ok(costly[0]?.startsWith(`${at}.rule: Forbidden: estimated rule cost`), costly[0]);
 });
+
+test('a stored value that rules cannot read passes them while it is unchanged', () => {
+  const rules = [{ rule: 'self == oldSelf' }];
+  const crd = widgetCrd(spec({ type: 'string', format: 'date-time', 'x-kubernetes-validations': rules }));
+  settleNames(crd, [], '2026-01-01T00:00:00Z');
+  const validate = definitionsOf(crd)[0]?.strategy.rules;
+  assert.ok(validate);
+  for (const value of [1, '2026-01-01t00:00:00z']) {
+    assert.deepEqual(finish(validate({ spec: value, other: 1 }, { spec: value })), []);
+    assert.equal(finish(validate({ spec: value }, { spec: '2027-01-01T00:00:00Z' })).length, 1);
+  }
+});
