@@ -31,6 +31,13 @@ const CRD = JSON.stringify({
   status: { acceptedNames: { plural: 'crates', kind: 'Crate' } },
 });
 
+const POLICY = JSON.stringify({
+  kind: 'ValidatingAdmissionPolicy',
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  metadata: { name: 'newer' },
+  spec: { validations: [{ expression: "future('confidential')" }] },
+});
+
 /** In the order of writing: key below /registry, value, and the finding. */
 const VALUES: readonly (readonly [string, string, string?])[] = [
   ['a.example/crates/default/fits', objectOf('Crate', 'fits', { size: 1 }, 'a.example/v1')],
@@ -44,6 +51,7 @@ const VALUES: readonly (readonly [string, string, string?])[] = [
   ['configmaps/default/repaired', '?'],
   ['configmaps/default/repaired', objectOf('ConfigMap', 'repaired')],
   ['masterleases/192.0.2.1', '?'],
+  ['validatingadmissionpolicies/newer', POLICY, 'uncompilable spec.validations[0].expression'],
 ];
 const FINDINGS = VALUES.flatMap(([key, , finding]) => (finding === undefined ? [] : `/registry/${key} ${finding}`));
 
@@ -88,7 +96,7 @@ async function findings(...args: readonly string[]): Promise<readonly string[]> 
 test('check-store finds the same in a running store and in its snapshot, and writes nothing', SLOW, async () => {
   const revision = async () => (await kv.status()).header?.revision;
   const first = await revision();
-  assert.deepEqual(await findings(endpoints), [...FINDINGS, `${SECRET} unreadable`]);
+  assert.deepEqual(await findings(endpoints), [...FINDINGS, `${SECRET} unreadable`].sort());
   assert.equal(await revision(), first);
   assert.equal((await keelson('snapshot', 'save', 'backup.db', endpoints)).code, 0);
   assert.deepEqual(await findings('--snapshot=backup.db', '--encryption-provider-config=keys.yaml'), FINDINGS);
