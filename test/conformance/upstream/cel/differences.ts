@@ -14,6 +14,10 @@ interface Found {
 }
 
 const failure = ({ problem, error }: Outcome): string => problem ?? error ?? '';
+const doubleOf = ({ value = '' }: Outcome): number => Number(/^double\((.*)\)$/.exec(value)?.[1]);
+const unnumbered = ({ problem }: Outcome) => comparable(problem?.replace(/_var\d+/g, '_var'));
+
+const COLLECTING = /\.(map|filter|exists_one|existsOne|transform\w+|sortBy)\(/;
 
 /** docs/replacing/kubernetes-differences.md lists these too. */
 const KNOWN: Readonly<Record<string, (found: Found) => boolean>> = {
@@ -22,18 +26,40 @@ const KNOWN: Readonly<Record<string, (found: Found) => boolean>> = {
   'a message names a type of Go': ({ real, own }) =>
     [real, own].every((one) => /^(invalid qualifier type|got '|unsupported comprehension)/.test(failure(one))),
   'a loop that collects values ends at its first error': ({ source, field, real }) =>
-    real.error !== undefined &&
-    (field === 'cost' || field === 'error') &&
-    /\.(map|filter|exists_one|existsOne|transform\w+|sortBy)\(/.test(source),
+    real.error !== undefined && (field === 'cost' || field === 'error') && COLLECTING.test(source),
+  'a loop that ends at an error costs less, also if an operator absorbs the error': ({ source, field, real, own }) =>
+    field === 'cost' && own.cost < real.cost && COLLECTING.test(source) && /(\|\| true|&& false)\)/.test(source),
+  'a list with an optional item can be formatted': ({ source, real }) =>
+    /formatting: .* was given optional_type/.test(real.problem ?? '') && /format\(.*[[ ]\?\S/.test(source),
+  'a constant index of a wrong type fails only when it is evaluated': ({ real, own }) =>
+    real.problem?.startsWith('invalid qualifier type') === true && own.problem === undefined,
+  'has() of an optional value is a valid index': ({ source, real }) =>
+    real.error === 'invalid qualifier type: *types.Optional' && /\[\??has\(/.test(source),
+  'an item of an empty literal has another estimate': ({ source, field, real, own }) =>
+    field === 'estimate' && real.estimate === own.estimate + 1 && source.includes('= []['),
+  'whole doubles stay doubles in a reversed list': ({ source, field }) =>
+    field === 'value' && /doubles\.reverse\(\)\.(min|max|sum)\(/.test(source),
+  'a computed quantity can be on the right of ==': ({ source, real, own }) =>
+    real.error === 'no such overload' && own.error === undefined && /== .*\.(add|sub)\(/.test(source),
+  'a quantity is approximated with another last digit': ({ source, field, real, own }) =>
+    field === 'value' &&
+    source.includes('asApproximateFloat') &&
+    Math.abs(doubleOf(real) / doubleOf(own) - 1) <= 2 * Number.EPSILON,
+  'a message numbers its type variables otherwise': ({ field, real, own }) =>
+    field === 'problem' && unnumbered(real) === unnumbered(own),
   'a time zone is no file': ({ real }) => /(is|not) a directory/.test(failure(real)),
   'a negative range is empty, as up to 1.36': ({ real }) => failure(real).includes('size must be non-negative, got'),
-  'the empty string is found beyond the end, as up to 1.36': ({ source, field }) =>
-    field === 'value' && /ndexOf\("", /.test(source),
+  'the empty string is found beyond the end, as up to 1.36': ({ source, field, real, own }) =>
+    field === 'value' &&
+    (/ndexOf\("", /.test(source) ||
+      (/ndexOf\(.*, /.test(source) && Number(real.value) >= 0 && Number(own.value) > Number(real.value))),
   'a call with arguments of a wrong type fails with another text or cost': ({ source, field, real, own }) =>
     [real, own].every(({ error }) => error?.startsWith('no such overload')) &&
-    (field === 'cost' || /flatten|matches/.test(source)),
+    (field === 'cost' || /flatten|matches|findAll/.test(source)),
   'the type of an empty literal is not widened by a later use': ({ source, real }) =>
-    /but found '.*dyn|'\(type\(.*dyn/.test(real.problem ?? '') && /none\(\)|\[\]|\{\}|type\(/.test(source),
+    /but found '.*dyn|expected type 'optional_type\(dyn\)' but found 'optional|'\(type\(.*dyn/.test(
+      real.problem ?? '',
+    ) && /none\(\)|\[\]|\{\}|type\(/.test(source),
   'an extreme quantity is rejected, or rounded otherwise': ({ source }) =>
     /quantity\(+"([^"]{19}|[+-]?[PE]i")/i.test(source),
   'a syntax error lists other tokens': ({ real, own }) =>

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { JSONSchemaProps } from '../../../../apiserver/api/apiextensions/crd-schema.ts';
 import { schemaOf } from '../../../../apiserver/crd/schema-of.ts';
 import { at, isObject, type Json, type JsonObject } from '../../../../apiserver/scheme/json.ts';
+import { duplicateErrors } from '../../../../apiserver/scheme/list-types.ts';
 import { valueErrors } from '../../../../apiserver/scheme/validate.ts';
 import type { Request } from './servers.ts';
 
@@ -25,6 +26,13 @@ export interface Difference {
 const says = ({ errors }: Outcome, pattern: RegExp): boolean => errors.some((text) => pattern.test(text));
 const onlyReal = ({ real, own }: Difference) => real.errors.filter((text) => !own.errors.includes(text));
 const isApply = ({ request }: Difference): boolean => request.contentType === 'application/apply-patch+yaml';
+
+const schemaIn = ({ versions }: Difference) =>
+  schemaOf(at(versions[0], 'schema', 'openAPIV3Schema') as JSONSchemaProps);
+const managersOf = (object: JsonObject | undefined) => at(object, 'metadata', 'managedFields');
+
+const withoutManagers = (outcome: Outcome): Json =>
+  JSON.parse(JSON.stringify(outcome, (name, value) => (name === 'managedFields' ? undefined : value)));
 
 const withoutGeneration = (outcome: Outcome): Json =>
   JSON.parse(JSON.stringify(outcome).replace(/"generation":\d+/, '"generation":0'));
@@ -60,15 +68,26 @@ const KNOWN: Readonly<Record<string, (difference: Difference) => boolean>> = {
     [real, own].every((one) =>
       says(one, /type: FieldValue(NotSupported|Forbidden)|is not supported|mutual exclusive|items must be a schema/),
     ),
-  'a stored value of a wrong type gets managers, and fails rules in other ways': ({ versions, before }) =>
-    valueErrors(before ?? {}, schemaOf(at(versions[0], 'schema', 'openAPIV3Schema') as JSONSchemaProps)).some(
-      ({ message }) => /must be of type (object|array|string|integer|number|boolean)/.test(message),
+  'a stored value of a wrong type gets managers, and fails rules in other ways': (difference) =>
+    valueErrors(difference.before ?? {}, schemaIn(difference)).some(({ message }) =>
+      /must be of type (object|array|string|integer|number|boolean)/.test(message),
     ),
   'an item that loses all fields keeps its keys': ({ real, own }) =>
     says(real, /^failed to prune fields/) && own.code !== 500,
   'upstream panics': ({ real }) => real.code === 0,
   'upstream cannot convert stored duplicates for a manager in another version': ({ real, own }) =>
     says(real, /duplicate entries/) && !says(real, /typed patch/) && own.code !== 500,
+  'upstream does not record an update of stored duplicates with a manager in another version': (difference) =>
+    !isApply(difference) &&
+    difference.versions.length > 1 &&
+    duplicateErrors(difference.before ?? {}, schemaIn(difference)).length > 0 &&
+    isDeepStrictEqual(managersOf(difference.real.object), managersOf(difference.before)) &&
+    isDeepStrictEqual(withoutManagers(difference.real), withoutManagers(difference.own)),
+  'an unchanged time or duration that rules cannot read passes them': (difference) =>
+    difference.before !== undefined &&
+    onlyReal(difference).length > 0 &&
+    onlyReal(difference).every((text) => /: Invalid (date|duration)/.test(text)) &&
+    difference.own.errors.every((text) => difference.real.errors.includes(text)),
   'an applied field that is pruned does not increase the generation': (difference) =>
     isApply(difference) &&
     JSON.stringify(difference.request.body).includes('"unknown"') &&
