@@ -50,6 +50,7 @@ const READS_MESSAGES = {
   'apiserver/scheme/decode.ts': "drops the decoder's prefix",
   'apiserver/scheme/yaml-text.ts': "drops the decoder's prefix; errors of the YAML package",
   'apiserver/webhooks/answer-status.ts': "Go's connection reset",
+  'workloads/scheduler/devices/selection.ts': 'adds the hint of kube-scheduler to an error of CEL',
 };
 
 const CALL = String.raw`messageOf\([^()]*\)|String\((?:error|err|cause)\)`;
