@@ -17,6 +17,8 @@ export interface CheckStoreSettings extends CheckOptions {
   readonly source: { readonly snapshot: string } | { readonly connections: readonly KvClientOptions[] };
   /** The directory of the master whose running cluster is checked. */
   readonly root: string | undefined;
+  /** Whether the release that masters have recorded in a snapshot replaces that of `features`. */
+  readonly usesStoredRelease: boolean;
   /** The deadline of each read. */
   readonly timeoutMs: number;
 }
@@ -46,6 +48,7 @@ export function checkStoreSettings(
     ...storedDataOf(flags, own ?? forOtherData(master)),
     root: own?.root,
     features: featuresOf(flags.given('emulated-version') ?? release ?? flags.get('emulated-version')),
+    usesStoredRelease: flags.given('emulated-version') === undefined,
     timeoutMs: flags.get('timeout'),
   };
 }

@@ -1,7 +1,10 @@
+import { featuresOf } from '../../apiserver/scheme/features.ts';
+import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
 import { rangeOf } from '../../apiserver/store/object-store.ts';
 import { pagesUnder } from '../../apiserver/store/pages.ts';
 import type { Fault } from '../../apiserver/store/unreadable.ts';
 import { checkStore, type Finding, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
+import { utf8Text } from '../../base/bytes.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -12,6 +15,8 @@ import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-cl
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
+import { SETTINGS_RECORD } from '../../server/master/state/settings/record.ts';
+import { releaseOfData, releaseStateOf } from '../../server/master/state/settings/release.ts';
 import { reasonOf } from '../../server/process/connection.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
@@ -47,7 +52,9 @@ async function checkFile(path: string, settings: CheckStoreSettings): Promise<Om
     const file = await nodeDisk.open(path, 'read');
     try {
       const { revision, under } = await currentValues(file);
-      return { revision, ...(await checkStore(under, settings)) };
+      const release = settings.usesStoredRelease ? await storedRelease(under(SETTINGS_RECORD.key)) : undefined;
+      const options = release === undefined ? settings : { ...settings, features: featuresOf(release) };
+      return { revision, ...(await checkStore(under, options)) };
     } finally {
       await file.close();
     }
@@ -55,6 +62,20 @@ async function checkFile(path: string, settings: CheckStoreSettings): Promise<Om
     if (error instanceof EtcdFileError) throw new UsageError(`--snapshot: ${error.in(path).message}`);
     throw error instanceof DiskError ? new UsageError(`--snapshot: ${error.message}`, { cause: error }) : error;
   }
+}
+
+/** Returns the release in the masters' settings, unless they are absent, damaged or of a later Keelson. */
+async function storedRelease(values: AsyncIterable<KeyValue>): Promise<Release | undefined> {
+  for await (const { key, value } of values) {
+    if (key !== SETTINGS_RECORD.key) continue;
+    try {
+      const release = releaseOfData(releaseStateOf(JSON.parse(utf8Text(value))));
+      return RELEASES.find((known) => known === release);
+    } catch {
+      return undefined;
+    }
+  }
+  return undefined;
 }
 
 async function checkRunning(

@@ -7,6 +7,7 @@ import { keepReporting } from '../../apiserver/store/unreadable-report.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
+import { SETTINGS_RECORD } from '../../server/master/state/settings/record.ts';
 import { machineClock } from '../../server/process/machine.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type Store, startKeelson } from '../kit/etcd.ts';
@@ -106,6 +107,19 @@ test('check-store exits with 0 when there are no findings', SLOW, async () => {
   const { code, stdout } = await keelson('check-store', endpoints, '--etcd-prefix=/clean');
   assert.match(stdout, /^Checked 150 objects at revision \d+: Keelson reads all of them/);
   assert.equal(code, 0);
+});
+
+test("check-store checks a snapshot with its masters' release, unless a flag names one", SLOW, async () => {
+  const put = (key: string, text: string) => kv.put({ ...EMPTY_PUT_REQUEST, key, value: Buffer.from(text) });
+  await put('/later/devicetaintrules/a', objectOf('DeviceTaintRule', 'a', {}, 'resource.k8s.io/v1'));
+  await put(SETTINGS_RECORD.key, JSON.stringify({ release: { current: '1.37' } }));
+  assert.equal((await keelson('snapshot', 'save', 'later.db', endpoints)).code, 0);
+  await kv.deleteRange({ key: SETTINGS_RECORD.key, rangeEnd: '', prevKv: false });
+  const check = ['check-store', '--snapshot=later.db', '--etcd-prefix=/later'];
+  assert.match((await keelson(...check, '--emulated-version=1.36')).stdout, /not-served/);
+  const { stdout } = await keelson(...check);
+  assert.match(stdout, /Checked 1 objects/);
+  assert.doesNotMatch(stdout, /not-served/);
 });
 
 test('check-store rejects wrong arguments in one line', SLOW, async () => {
