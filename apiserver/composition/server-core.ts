@@ -249,7 +249,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     accounts,
     shortages,
     usage: usageReporter(settings, { accounts, shortages, name: () => name }),
-    past: { ...past, clock: storeClock, stopping: stopping.signal },
+    past: { ...past, features, clock: storeClock, stopping: stopping.signal },
     audit,
     storage,
     aggregation,

@@ -30,7 +30,7 @@ import type { JsonObject } from '../scheme/json.ts';
 import { parseLabelSelector } from '../selectors/label-selector.ts';
 import { storeFailure } from '../store/store-failure.ts';
 
-export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 'admission' | 'pools'> {
+export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 'features' | 'admission' | 'pools'> {
   /** The clock of the store, which runs even if a test controls that of the API. */
   readonly clock: Clock;
   readonly authorizer: Authorizer;

@@ -1,7 +1,9 @@
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
+import { unavailableFields } from '../../api/gates/restrictions.ts';
 import { forEachBounded } from '../../controller-api/calls.ts';
 import { ApiError } from '../../errors.ts';
 import type { Catalog } from '../../registry/catalog.ts';
+import type { Features } from '../../scheme/features.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import type { OwnerReference } from '../../scheme/meta-v1.ts';
@@ -17,6 +19,7 @@ import { isEarly } from './waves.ts';
 
 export interface DecideOptions {
   readonly catalog: Catalog;
+  readonly features: Features;
   /** The object that the client has named; undefined for a selection. */
   readonly named: Item | undefined;
   /** Whether the client named the point. */
@@ -51,6 +54,7 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
   do await skipOrphans();
   while (await skipHarmful(query, all, options.allowed));
   for (const item of all) if (item.todo === 'create') await checkAccount({ query, present, items }, item);
+  for (const item of all) if (item.todo === 'create') noteUnavailable(item, options.features);
 }
 
 /** The objects that exist now. */
@@ -150,6 +154,16 @@ function fitsDefinition(catalog: Catalog, { definition, object }: Item): boolean
   if (served === undefined) return true;
   const isKnown = served.versionSchemas?.has(object.apiVersion ?? '') ?? true;
   return isKnown && served.scope === definition.scope && served.kind === object.kind;
+}
+
+/** The cluster may have returned to an earlier release, or switched a gate off, since the deletion. */
+function noteUnavailable({ definition, object, notes }: Item, features: Features): void {
+  if (!definition.builtIn) return;
+  const lacked = unavailableFields(object, definition.schema, features).find(
+    ({ field }) => !field.startsWith('status'),
+  );
+  if (lacked !== undefined)
+    notes.push(`it may not work: its ${lacked.field} needs another Kubernetes release or a feature gate`);
 }
 
 function noteVolume(item: Item, current: KubeObject | undefined): void {

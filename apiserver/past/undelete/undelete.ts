@@ -4,6 +4,7 @@ import { admitValidation, nothingToUndo, type Undo } from '../../registry/admit.
 import type { Catalog } from '../../registry/catalog.ts';
 import { copyObject } from '../../registry/object-meta.ts';
 import type { RequestContext } from '../../request.ts';
+import type { Features } from '../../scheme/features.ts';
 import { consequenceLines } from '../harms.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { expires, type Named, objectName } from '../objects.ts';
@@ -30,6 +31,7 @@ export interface UndeleteOptions {
 
 export interface UndeleteParts extends Pick<WriterParts, 'store' | 'clock' | 'signal'> {
   readonly catalog: Catalog;
+  readonly features: Features;
   readonly admission: Admission;
   readonly pools: Pools;
   readonly context: RequestContext;
@@ -111,6 +113,7 @@ export async function undeleteSelection(
 
 const decideOptions = (named: Item | undefined, options: UndeleteOptions & UndeleteParts): DecideOptions => ({
   catalog: options.catalog,
+  features: options.features,
   named,
   allowed: options.allowed,
   isExplicit: options.at !== undefined,

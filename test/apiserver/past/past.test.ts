@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { StoreError } from '../../../base/store-error.ts';
+import { EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { eventually } from '../../kit/process.ts';
 import { type Body, PastCluster } from './kit.ts';
 import { crd, deployment } from './shop.ts';
@@ -609,4 +610,33 @@ describe('history and diff', () => {
     await rejects(404, /begins at revision \d+; the API server has no archive/, 'undelete', { ...story, name: 'gone' });
     await rejects(410, new RegExp(`the store has revisions ${revision} to`), 'diff', { since: String(revision - 1) });
   });
+});
+
+it('undelete notes a value that only a later release supports', async () => {
+  const key = '/registry/statefulsets/default/later';
+  const labels = { app: 'later' };
+  const set = {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { namespace: 'default', name: 'later', uid: 'later' },
+    spec: {
+      replicas: 0,
+      updateStrategy: { type: 'Recreate' },
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } },
+    },
+  };
+  await cluster.kv.put({ ...EMPTY_PUT_REQUEST, key, value: Buffer.from(JSON.stringify(set)) });
+  await cluster.kv.deleteRange({ key, rangeEnd: '', prevKv: false });
+  const plan = await cluster.undelete({
+    group: 'apps',
+    resource: 'statefulsets',
+    namespace: 'default',
+    name: 'later',
+    dryRun: 'All',
+  });
+  assert.match(
+    plan.join(),
+    /later restored: it may not work: its spec.updateStrategy needs another Kubernetes release/,
+  );
 });
