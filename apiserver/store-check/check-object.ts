@@ -38,6 +38,11 @@ export function checkObject(
   const broken = uncompilableFields(definition, old);
   if (broken.length > 0)
     return { problem: 'uncompilable', reason: 'Keelson cannot compile these CEL expressions', fields: broken };
+  return checkUpdate(definition, old);
+}
+
+/** Returns what an update without changes would lose or reject. Changes `old`. */
+export function checkUpdate(definition: ResourceDefinition, old: KubeObject): Problem | undefined {
   const pruned = definition.builtIn ? [] : prune(old, definition.schema);
   if (pruned.length > 0)
     return { problem: 'changed', reason: "an update drops fields that its CRD's schema lacks", fields: pruned };

@@ -5,7 +5,7 @@ import { olderVersionsOf } from '../../../apiserver/api/stored-versions/older-ve
 import { readStoredObject } from '../../../apiserver/registry/stored-object.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import { featuresOf, isAvailable } from '../../../apiserver/scheme/features.ts';
-import { checkObject } from '../../../apiserver/store-check/check-object.ts';
+import { checkUpdate } from '../../../apiserver/store-check/check-object.ts';
 import { kubernetesBytes, noKubernetesData } from './data.ts';
 
 /** Kubernetes' own samples set every field of every version, in JSON and in protobuf. */
@@ -39,7 +39,9 @@ describe('an update keeps every field of the current version', { skip: noKuberne
     if (!isAvailable(featuresOf('1.36'), storage.availability ?? {})) continue;
     it(storage.kind, () => {
       const sample = kubernetesBytes('golden', `${storage.group || 'core'}.${storage.version}.${storage.kind}.pb`);
-      const found = checkObject([storage], sample);
+      const { object, unknown } = readStoredObject(storage, sample);
+      assert.deepEqual(unknown, []);
+      const found = checkUpdate(storage, object);
       // The samples are not valid objects.
       assert.equal(found?.problem ?? 'invalid', 'invalid', found?.fields?.join(', '));
     });
