@@ -169,3 +169,14 @@ test("an API server reloads its keys only as the master's settings have them", a
   await local.resolve(clusterWith(keys('ab')));
   assert.equal(read().digest, local.digestEncryption());
 });
+
+test('a repair during a change leaves the new keys on disk', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(folder.remove);
+  const copy = clusterWith(keys('a'));
+  const local = new LocalSettings(Settings.of('master'), { machine: machineAt(nodeHost, folder.path), copy });
+  const used = (await local.resolve(copy)).get(FILE);
+  await rm(used);
+  await Promise.all([local.resolve(clusterWith(keys('ab'))), local.repairFiles()]);
+  assert.equal(await readFile(used, 'utf8'), configOf('ab'));
+});

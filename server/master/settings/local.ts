@@ -28,6 +28,7 @@ export class LocalSettings {
   #overrides: Overrides;
   /** The version whose files are in the directory. */
   #resolved: ClusterSettings | undefined;
+  #lastWrite: Promise<unknown> = Promise.resolve();
 
   /** Errors: UsageError. */
   constructor(given: Settings, { machine, copy }: { readonly machine: MasterMachine; readonly copy: ClusterSettings }) {
@@ -60,18 +61,16 @@ export class LocalSettings {
   }
 
   /** Returns all settings of the master under a version of the cluster's. Errors: UsageError. */
-  async resolve(cluster: ClusterSettings): Promise<Settings> {
-    const settings = await resolveSettings(this.#given, cluster, {
-      overrides: this.#overrides,
-      directory: this.#directory,
-      host: this.#machine,
+  resolve(cluster: ClusterSettings): Promise<Settings> {
+    return this.#inTurn(async () => {
+      const settings = await this.#writeFiles(cluster);
+      // A joining master must fail before it votes, because the quorum then counts on it.
+      const log = settings.get('audit-log-path');
+      if (isAbsolute(log) && !this.#machine.files.exists(log))
+        this.#machine.checkDirectory('audit-log-path', dirname(log));
+      this.#resolved = cluster;
+      return settings;
     });
-    // A joining master must fail before it votes, because the quorum then counts on it.
-    const log = settings.get('audit-log-path');
-    if (isAbsolute(log) && !this.#machine.files.exists(log))
-      this.#machine.checkDirectory('audit-log-path', dirname(log));
-    this.#resolved = cluster;
-    return settings;
   }
 
   /** Returns the SHA-256 of the file with the keys of the stored objects, as it should be. */
@@ -81,12 +80,9 @@ export class LocalSettings {
   }
 
   /** Writes the files of the settings again where they have changed on disk. Errors: UsageError; DiskError. */
-  async repairFiles(): Promise<void> {
-    if (this.#resolved === undefined) return;
-    await resolveSettings(this.#given, this.#resolved, {
-      overrides: this.#overrides,
-      directory: this.#directory,
-      host: this.#machine,
+  repairFiles(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#resolved !== undefined) await this.#writeFiles(this.#resolved);
     });
   }
 
@@ -132,6 +128,21 @@ export class LocalSettings {
       this.#overrides = overrides;
       await this.resolve(running);
     }
+  }
+
+  /** A repair that overlapped with a change would put the files of the earlier version back. */
+  #inTurn<T>(write: () => Promise<T>): Promise<T> {
+    const result = this.#lastWrite.then(write);
+    this.#lastWrite = result.catch(() => undefined);
+    return result;
+  }
+
+  #writeFiles(cluster: ClusterSettings): Promise<Settings> {
+    return resolveSettings(this.#given, cluster, {
+      overrides: this.#overrides,
+      directory: this.#directory,
+      host: this.#machine,
+    });
   }
 
   #commonIn({ masters }: SettingsState): readonly string[] {
