@@ -109,7 +109,7 @@ export function callCost(name: string, args: readonly Value[], result: Value): n
 
 const BY_NAME = new Set('isSorted sum max min indexOf lastIndexOf containsIP containsCIDR check'.split(' '));
 
-/** Reports whether a function has its cost even if the checker cannot tell which overload is called. */
+/** Reports whether a function has its cost even if the checker cannot determine its overload. */
 export const isPricedByName = (name: string): boolean => BY_NAME.has(name);
 
 const FIRST = new Set(
