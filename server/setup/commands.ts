@@ -10,6 +10,7 @@ import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { lockDirectory } from '../../io/node/lock.ts';
 import { generateToken } from '../master/membership/preshared-token.ts';
 import { readRecord } from '../master/state/directory.ts';
+import { areControllersPaused } from './await-node.ts';
 import { describeFinding, describeStages } from './describe.ts';
 import { inspectMachine } from './inspect.ts';
 import { findLacks, installSteps } from './install.ts';
@@ -23,7 +24,7 @@ import { execute, runVisibly } from './program.ts';
 import { readRequest } from './request.ts';
 import { idOf, isRestored, planRestore, trialOf } from './restore.ts';
 import { surveyCluster } from './survey.ts';
-import { areControllersPaused, TASKS } from './tasks.ts';
+import { TASKS } from './tasks.ts';
 import { planUndo } from './undo.ts';
 
 /** Turns this machine into a master or a worker. Errors: UsageError before anything is written; ExitError. */
