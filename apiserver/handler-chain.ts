@@ -11,7 +11,7 @@ import {
   usage,
   version,
 } from './endpoints/documents.ts';
-import { type HealthChecks, health } from './endpoints/health.ts';
+import { type HealthParts, health } from './endpoints/health.ts';
 import { type PastServices, pastRequests } from './endpoints/past.ts';
 import { resources, type VerbHandlers } from './endpoints/resources.ts';
 import { type ZPageParts, zPagePaths, zPages } from './endpoints/z-pages.ts';
@@ -150,7 +150,7 @@ export type ChainParts = AuthenticationParts &
     readonly isStarting?: () => boolean;
     readonly requestTimeoutMs?: number;
     readonly hsts?: string;
-    readonly health: HealthChecks;
+    readonly health: HealthParts;
     readonly aggregation: Parameters<typeof aggregatedApis>[0];
     readonly discovery: Discovery;
     readonly openApi: OpenApi;

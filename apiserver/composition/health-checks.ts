@@ -92,11 +92,10 @@ export function healthChecks(parts: HealthParts): HealthChecks {
   };
 }
 
-/** Adds the check that keeps a port unready until all its workers have started. */
+/** Adds the check that covers the dispatcher, and keeps a port unready until all its workers have started. */
 export function withOtherWorkers(checks: HealthChecks, worker: WorkerRole | undefined): HealthChecks {
   if (worker === undefined) return checks;
-  const check = async () => ((await worker.areOthersStarting()) ? 'still starting' : undefined);
-  return { ...checks, ready: [...checks.ready, { name: 'workers', check }] };
+  return { ...checks, ready: [...checks.ready, { name: 'workers', check: () => worker.checkOthers() }] };
 }
 
 /** Makes a check fail as soon as the quorum counts as lost, so that balancers need not wait for its timeout. */

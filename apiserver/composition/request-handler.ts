@@ -12,7 +12,9 @@ import type { TrustedCas } from '../authn/trusted-cas.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
 import type { HealthChecks } from '../endpoints/health.ts';
+import { HealthIndicators } from '../endpoints/health-indicators.ts';
 import type { PastServices } from '../endpoints/past.ts';
+import { ServersSlice } from '../endpoints/servers-slice.ts';
 import type { AccountParts } from '../filters/accounts.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { readOnlyCopy } from '../filters/read-only-copy.ts';
@@ -73,6 +75,7 @@ export function buildRequestHandler(
 ): (request: ApiRequest) => Promise<Reply> {
   const { clock, random, kubelets, logger, serviceAccounts, requestHeaders, trustsFrontProxies } = settings;
   const { catalog, registry, caches } = storage;
+  const realClock = settings.storeClock ?? clock;
   const exposed = exposedKinds(catalog, settings.runtimeConfig);
   const features = settings.tuning?.features;
   const version = versionDocument(features?.release);
@@ -82,7 +85,8 @@ export function buildRequestHandler(
   const endOfWatches = new Cancellation();
   stopping.addEventListener('abort', () => endOfWatches.abort());
   const formCache = new FormCache(clock, endOfWatches);
-  const own = { usage, metrics: () => register.metrics() };
+  const indicators = new HealthIndicators();
+  const own = { usage, metrics: () => register.metrics(), indicators: () => indicators.registry.metrics() };
   const reports = settings.worker?.share(own, accounts) ?? own;
   return handlerChain({
     ...settings.tuning,
@@ -115,7 +119,16 @@ export function buildRequestHandler(
     scrape: reports.metrics,
     refreshKinds: settings.worker && (() => refreshKinds(settings, storage)),
     metrics,
-    health: { ...health, readyHeaders: settings.readinessHeaders },
+    health: {
+      ...health,
+      readyHeaders: settings.readinessHeaders,
+      indicators,
+      scrapeIndicators: reports.indicators,
+      clock: realClock,
+      stopping: endOfWatches,
+      slice: new ServersSlice({ clock: realClock, catalog, registry, authorizer }),
+      silentServers: settings.silentServers,
+    },
     isStarting,
     version,
     aggregation,

@@ -8,9 +8,10 @@ export interface WorkerSlot {
   readonly count: number;
 }
 
-/** The contents of /metrics and of the usage report. */
+/** The contents of /metrics, /metrics/slis and the usage report. */
 export interface ServerReports {
   readonly metrics: () => Promise<string>;
+  readonly indicators: () => Promise<string>;
   readonly usage: () => Promise<UsageReport>;
 }
 
@@ -18,8 +19,11 @@ export interface ServerReports {
 export interface WorkerRole extends WorkerSlot {
   /** Whether it stops while the others continue, so that the port stays ready and among the endpoints. */
   readonly isReplaced: boolean;
-  /** Reports whether some worker has not completed its first start. */
-  areOthersStarting(): Promise<boolean>;
+  /**
+   * Returns why the processes cannot serve together. It waits for a dispatcher that hangs, as new connections and
+   * audited requests do, so that balancers find the server silent.
+   */
+  checkOthers(): Promise<string | undefined>;
   /** Offers this server's state to the others, and returns the reports of all workers together. */
   share(own: ServerReports, accounts: Accounts): ServerReports;
 }

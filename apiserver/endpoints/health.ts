@@ -1,7 +1,8 @@
-import { Counter, Gauge, Registry } from 'prom-client';
 import { messageOf } from '../../base/error-message.ts';
 import type { Endpoint } from '../filters/exchange.ts';
 import { bytesReply, type Headers, type Reply, textReply } from '../handlers/reply.ts';
+import { Announcer, type AnnouncerParts, type Verdict } from './announcer.ts';
+import type { HealthIndicators } from './health-indicators.ts';
 
 /** One named health check. */
 export interface HealthCheck {
@@ -19,6 +20,12 @@ export interface HealthChecks {
   readonly healthy?: readonly HealthCheck[];
   /** The checks that /readyz has in addition to those. */
   readonly ready: readonly HealthCheck[];
+}
+
+export interface HealthParts extends HealthChecks, AnnouncerParts {
+  readonly indicators: HealthIndicators;
+  /** Returns the contents of /metrics/slis, which cover all processes of the server. */
+  readonly scrapeIndicators: () => Promise<string>;
   /** Returns additional headers for /readyz, after its checks have run. */
   readonly readyHeaders?: (() => Headers) | undefined;
 }
@@ -27,59 +34,59 @@ const PATHS = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
 const NO_CACHE = { 'cache-control': 'no-cache, private' };
 
 /** Serves /healthz, /livez, /readyz, each of their checks, and /metrics/slis. Source: apiserver pkg/server/healthz. */
-export function health({ live, healthy = [], ready, readyHeaders }: HealthChecks): Endpoint {
-  const { registry, observe } = indicators();
-  return async ({ info: { path }, query }) => {
-    if (path === '/metrics/slis') return bytesReply(200, registry.contentType, await registry.metrics());
-    const [, type, name] = PATHS.exec(path) ?? [];
+export function health(parts: HealthParts): Endpoint {
+  const { live, healthy = [], ready, readyHeaders, indicators } = parts;
+  const announcer = new Announcer(() => judgeReadiness(parts), parts);
+  return async (exchange) => {
+    const { info, query } = exchange;
+    if (info.path === '/metrics/slis')
+      return bytesReply(200, indicators.registry.contentType, await parts.scrapeIndicators());
+    const [, type, name] = PATHS.exec(info.path) ?? [];
     if (type === undefined) return undefined;
+    const stream = exchange.isLongRunning ? announcer.open(exchange) : undefined;
+    if (stream !== undefined) return stream;
     const checks = type === 'livez' ? live : [...live, ...healthy, ...(type === 'readyz' ? ready : [])];
     if (name !== undefined) return answerOne(checks.find((check) => check.name === name));
-    const reply = await answerAll(checks, { type, query, observe });
+    const reply = await answerAll(checks, { type, query, indicators });
     return type === 'readyz' ? { ...reply, headers: { ...reply.headers, ...readyHeaders?.() } } : reply;
   };
 }
 
-type Observe = (labels: { readonly name: string; readonly type: string }, isHealthy: boolean) => void;
-
-/** The service level indicators: the latest result of each check, and how often it had each result. */
-function indicators(): { readonly registry: Registry; readonly observe: Observe } {
-  const registry = new Registry();
-  const latest = new Gauge({
-    name: 'kubernetes_healthcheck',
-    help: 'Whether a health check passed when it last ran.',
-    labelNames: ['name', 'type'],
-    registers: [registry],
-  });
-  const total = new Counter({
-    name: 'kubernetes_healthchecks_total',
-    help: 'Runs of a health check, by result.',
-    labelNames: ['name', 'status', 'type'],
-    registers: [registry],
-  });
-  const observe: Observe = ({ name, type }, isHealthy) => {
-    latest.set({ name, type }, Number(isHealthy));
-    total.inc({ name, status: isHealthy ? 'success' : 'error', type });
-  };
-  return { registry, observe };
+async function judgeReadiness({ live, healthy = [], ready, readyHeaders, indicators }: HealthParts): Promise<Verdict> {
+  const checks = [...live, ...healthy, ...ready];
+  const lines = await Promise.all(checks.map((check) => runCheck(check, { type: 'readyz', indicators })));
+  const text = lines.filter(isFailure).join('\n');
+  return { status: text === '' ? 200 : 500, text, headers: readyHeaders?.() ?? {} };
 }
+
+interface Run {
+  readonly type: string;
+  readonly indicators: HealthIndicators;
+}
+
+/** Returns the check's line. Anonymous users may read it, so the reason is only shown at the path of the check. */
+async function runCheck(check: HealthCheck, { type, indicators }: Run): Promise<string> {
+  const { name } = check;
+  const isHealthy = (await problemOf(check)) === undefined;
+  indicators.observe({ name, type, isHealthy });
+  return isHealthy ? `[+]${name} ok` : `[-]${name} failed: reason withheld`;
+}
+
+const isFailure = (line: string): boolean => line.startsWith('[-]');
 
 async function answerAll(
   checks: readonly HealthCheck[],
-  { type, query, observe }: { readonly type: string; readonly query: URLSearchParams; readonly observe: Observe },
+  run: Run & { readonly query: URLSearchParams },
 ): Promise<Reply> {
+  const { type, query } = run;
   const excluded = new Set(query.getAll('exclude').flatMap((text) => text.split(',')));
   const lines = await Promise.all(
-    checks.map(async (check) => {
+    checks.map((check) => {
       const { name, group = name } = check;
-      if (excluded.has(name) || excluded.has(group)) return `[+]${name} excluded: ok`;
-      const isHealthy = (await problemOf(check)) === undefined;
-      observe({ name, type }, isHealthy);
-      // Anonymous users may read this, so the reason is only shown at the path of the check.
-      return isHealthy ? `[+]${name} ok` : `[-]${name} failed: reason withheld`;
+      return excluded.has(name) || excluded.has(group) ? `[+]${name} excluded: ok` : runCheck(check, run);
     }),
   );
-  const failed = lines.some((line) => line.startsWith('[-]'));
+  const failed = lines.some(isFailure);
   if (!failed && !query.has('verbose')) return textReply(200, 'ok', NO_CACHE);
   const unknown = [...excluded]
     .filter((name) => !checks.some((check) => check.name === name))

@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
+import { READINESS_STREAM } from '../../base/readiness-stream.ts';
 import { resume } from '../../io/pacer.ts';
 import type { RequestCharge } from '../accounts/charge.ts';
 import type { AuditRecord } from '../audit/record.ts';
@@ -26,7 +27,7 @@ export class Exchange {
   readonly query: URLSearchParams;
   readonly info: RequestInfo;
   readonly route: Route;
-  /** Watches and connections to containers may last indefinitely, and are exempt from timeouts and in-flight limits. */
+  /** Watches, streams of readiness and connections to containers are exempt from timeouts and in-flight limits. */
   readonly isLongRunning: boolean;
   readonly warnings = new Warnings();
   readonly excused: ExcusedTime = { ms: 0 };
@@ -96,6 +97,8 @@ const STREAMING_SUBRESOURCES: ReadonlySet<string> = new Set(['attach', 'exec', '
 /** An Upgrade header alone does not exempt a request from the deadline and from priority and fairness. */
 function isLongRunning(route: Route, info: RequestInfo, request: ApiRequest): boolean {
   if (info.verb === 'watch' || route.type === 'connect' || route.type === 'past') return true;
+  if (info.path === '/readyz')
+    return request.method === 'GET' && request.headers.accept?.startsWith(READINESS_STREAM) === true;
   return route.type === 'aggregated' && (request.wantsUpgrade === true || STREAMING_SUBRESOURCES.has(info.subresource));
 }
 

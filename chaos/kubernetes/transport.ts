@@ -7,6 +7,7 @@ export interface HttpCall {
   readonly url: string;
   readonly body?: string;
   readonly contentType?: string;
+  readonly accept?: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }

@@ -91,7 +91,9 @@ class Relay {
     backend.sockets.add(upstream);
     const allow = (ms: number): void => {
       clearTimeout(this.#attemptTimer);
-      if (this.#candidates.length > 0) this.#attemptTimer = setTimeout(() => upstream.destroy(), ms);
+      // A ready server is probably busy with the clients of a lost one, and is better than any that is not ready.
+      const hasAlternative = (): boolean => this.#candidates.some(({ isReady }) => isReady || !backend.isReady);
+      this.#attemptTimer = setTimeout(() => (hasAlternative() ? upstream.destroy() : allow(ms)), ms);
     };
     allow(BALANCE_LIMITS.connectMs);
     upstream.write(this.#hello);

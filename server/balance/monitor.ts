@@ -1,11 +1,14 @@
 import { messageOf } from '../../base/error-message.ts';
+import { READINESS_STREAM } from '../../base/readiness-stream.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import type { Access } from '../../kube-client/access.ts';
-import { Connections, type HttpResponse, NoResponse } from '../../kube-client/connections.ts';
+import { Connections, type HttpResponse } from '../../kube-client/connections.ts';
 import { API_SERVERS_SLICE, type Slice, serversIn } from '../../kube-client/endpoint-slice.ts';
+import type { HealthCall } from './health-link.ts';
 import type { LearnFile } from './learn-file.ts';
 import { LearnedServers } from './learned.ts';
 import { BALANCE_LIMITS } from './limits.ts';
-import { type CheckResult, Readiness } from './readiness.ts';
+import { Readiness } from './readiness.ts';
 import type { Backend, Servers } from './servers.ts';
 
 export interface MonitorOptions {
@@ -44,14 +47,14 @@ export class Monitor {
     this.#options = options;
     this.#connections = new Connections(options.access ?? { isInsecure: true });
     this.#given = servers.all.map(({ url }) => url);
-    if (options.file !== undefined) this.#add(options.file.known);
     this.#readiness = new Readiness(servers, {
-      nowMs: () => performance.now(),
-      request: (backend) => this.#check(backend),
+      clock: nodeClock,
+      request: (backend, call) => this.#requestHealth(backend, call),
+      onSlice: (slice) => void this.#learn(async () => slice, 2 * BALANCE_LIMITS.learnIntervalMs),
       onChange: options.onChange,
       onDrop: options.onDrop,
     });
-    this.#tick();
+    this.#add(options.file?.known ?? []);
   }
 
   close(): void {
@@ -62,28 +65,30 @@ export class Monitor {
   }
 
   #tick(): void {
-    this.#readiness.checkAll();
     const source = this.#servers.all.find(({ isReady }) => isReady);
-    if (this.#options.learns !== true || source === undefined || performance.now() < this.#learnAtMs) return;
-    this.#learnAtMs = performance.now() + BALANCE_LIMITS.learnIntervalMs;
-    void this.#learn(source);
+    if (source !== undefined && performance.now() >= this.#learnAtMs)
+      void this.#learn(() => this.#readSlice(source), BALANCE_LIMITS.learnIntervalMs);
   }
 
-  async #check(backend: Backend): Promise<CheckResult> {
-    try {
-      return await this.#get(backend, '/readyz');
-    } catch (error) {
-      // A server that refuses connections may be shutting down, and still finishes its requests.
-      return { failure: messageOf(error), isSilent: error instanceof NoResponse && error.code === 'ETIMEDOUT' };
-    }
+  #requestHealth({ url }: Backend, call: HealthCall): Promise<HttpResponse> {
+    return this.#connections.send({
+      ...call,
+      url: `${url}/readyz`,
+      accept: `${READINESS_STREAM}, application/json`,
+      timeoutMs: BALANCE_LIMITS.streamMs,
+      maxBytes: BALANCE_LIMITS.maxAnswerBytes,
+      // Node would send a TCP probe after each quiet second.
+      onResponse: (socket) => socket.setKeepAlive(false),
+    });
   }
 
-  async #learn(source: Backend): Promise<void> {
+  /** Adds the servers of a slice, and requests none for `pauseMs`. */
+  async #learn(read: () => Promise<Slice>, pauseMs: number): Promise<void> {
+    if (this.#options.learns !== true) return;
+    this.#learnAtMs = performance.now() + pauseMs;
     try {
-      const { status, text } = await this.#get(source, API_SERVERS_SLICE);
-      if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
-      const listed = serversIn(JSON.parse(text) as Slice);
-      if (listed.length > 0) this.#add(listed);
+      const listed = serversIn(await read());
+      if (listed.length > 0 && !this.#isClosed) this.#add(listed);
       this.#learnProblem = undefined;
     } catch (error) {
       if (!this.#isClosed && messageOf(error) !== this.#learnProblem) this.#options.onLearnFailure?.(messageOf(error));
@@ -94,11 +99,14 @@ export class Monitor {
   #add(listed: readonly string[]): void {
     const learned = this.#learned.update(listed, performance.now());
     this.#servers.replace([...this.#given, ...learned]);
+    this.#readiness.follow();
     void this.#options.file?.save(learned);
   }
 
-  #get({ url }: Backend, path: string): Promise<HttpResponse> {
+  async #readSlice({ url }: Backend): Promise<Slice> {
     const { checkTimeoutMs: timeoutMs, maxAnswerBytes: maxBytes } = BALANCE_LIMITS;
-    return this.#connections.send({ url: url + path, timeoutMs, maxBytes });
+    const { status, text } = await this.#connections.send({ url: url + API_SERVERS_SLICE, timeoutMs, maxBytes });
+    if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
+    return JSON.parse(text) as Slice;
   }
 }

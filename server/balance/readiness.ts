@@ -1,16 +1,17 @@
+import type { Announcement } from '../../base/readiness-stream.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { FIRST } from '../master/state/generation/generation.ts';
 import { parseGeneration, READINESS_HEADERS } from './headers.ts';
+import { type CheckResult, type HealthCall, HealthLink, type HealthResponse } from './health-link.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';
-
-/** A response to `/readyz`, or why there is none. A refused connection is not silence. */
-export type CheckResult =
-  | { readonly status: number; readonly text: string; readonly headers?: Readonly<Record<string, unknown>> }
-  | { readonly failure: string; readonly isSilent: boolean };
+import { StoreFailures } from './store-failures.ts';
 
 export interface ReadinessOptions {
-  readonly nowMs: () => number;
-  readonly request: (backend: Backend) => Promise<CheckResult>;
+  readonly clock: Clock;
+  readonly request: (backend: Backend, call: HealthCall) => Promise<HealthResponse>;
+  /** Called when a ready server announces the EndpointSlice of the API servers. */
+  readonly onSlice?: (slice: object) => void;
   /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
   readonly onChange?: ((url: string, problem: string | undefined) => void) | undefined;
   /** Called when a server's connections are closed. */
@@ -18,90 +19,98 @@ export interface ReadinessOptions {
 }
 
 interface CheckState {
-  /** The start of the check in progress. */
-  checkingSinceMs?: number | undefined;
+  readonly link: HealthLink;
+  readonly storeFailures: StoreFailures;
   /** The ID of its member, if it is a master that has sent it. */
   member?: string;
-  silent: number;
+  /** The members that it reports as silent. */
+  reported: readonly string[];
   /** Whether the last check returned 200. */
   isConfirmed?: boolean;
   problem: string | undefined;
-  /** The start of the first of the consecutive checks in which the server could not read its store. */
-  storeFailedMs?: number | undefined;
-  /** The start of the last such check during which another server was found ready. */
-  failedAloneMs?: number;
 }
 
 /** Decides from their checks which servers are ready, and whose connections to close. */
 export class Readiness {
   readonly #servers: Servers;
   readonly #options: ReadinessOptions;
-  readonly #states = new WeakMap<Backend, CheckState>();
-  /** The start of the last check that found a server ready. */
-  #readyMs = 0;
-  #isClosed = false;
+  readonly #states = new Map<Backend, CheckState>();
 
   constructor(servers: Servers, options: ReadinessOptions) {
     this.#servers = servers;
     this.#options = options;
   }
 
-  /** Starts a check of each server that has none in progress. */
-  checkAll(): void {
-    for (const backend of this.#servers.all) void this.#check(backend);
+  /** Starts to follow the servers. Call it again when their list has changed. */
+  follow(): void {
+    const { clock, request } = this.#options;
+    for (const backend of this.#states.keys()) if (!this.#servers.all.includes(backend)) this.#forget(backend);
+    for (const backend of this.#servers.all) {
+      if (this.#states.has(backend)) continue;
+      const link = new HealthLink({
+        clock,
+        request: (call) => request(backend, call),
+        onResult: (result) => this.#judge(backend, result),
+        onOverdue: () => this.#dropSilent(),
+      });
+      this.#states.set(backend, { link, storeFailures: new StoreFailures(), reported: [], problem: 'not checked yet' });
+    }
   }
 
   close(): void {
-    this.#isClosed = true;
+    for (const backend of this.#states.keys()) this.#forget(backend);
   }
 
-  async #check(backend: Backend): Promise<void> {
-    const state = this.#states.get(backend) ?? { silent: 0, problem: 'not checked yet' };
-    this.#states.set(backend, state);
-    if (state.checkingSinceMs !== undefined) return;
-    const startMs = this.#options.nowMs();
-    state.checkingSinceMs = startMs;
-    // During an election no server is ready, and a check that starts after it succeeds.
-    const othersHaveQuorum = this.#readyMs > (state.storeFailedMs ?? startMs);
-    const result = await this.#options.request(backend);
-    state.checkingSinceMs = undefined;
-    if (this.#isClosed) return;
-    if ('status' in result) this.#noteGeneration(backend, result);
-    if (backend.generation.id !== this.#servers.generation.id) return;
-    let isCutOff = false;
-    if ('status' in result) {
-      const lacksStore = result.text.includes('[-]etcd failed');
-      const failsAlone = lacksStore && this.#readyMs > startMs;
-      // A server whose network comes and goes passes every other check, but loses its clients' writes.
-      const flaps = failsAlone && startMs - (state.failedAloneMs ?? Number.NEGATIVE_INFINITY) < BALANCE_LIMITS.flapMs;
-      if (failsAlone) state.failedAloneMs = startMs;
-      isCutOff = flaps || (lacksStore && othersHaveQuorum);
-      state.storeFailedMs = lacksStore ? (state.storeFailedMs ?? startMs) : undefined;
-      if (result.status === 200) this.#readyMs = startMs;
-    }
-    state.silent = 'failure' in result && result.isSilent ? state.silent + 1 : 0;
-    state.isConfirmed = 'status' in result && result.status === 200;
-    const isAnyConfirmed = this.#servers.all.some((server) => this.#states.get(server)?.isConfirmed);
+  #forget(backend: Backend): void {
+    this.#states.get(backend)?.link.close();
+    this.#states.delete(backend);
+  }
+
+  #judge(backend: Backend, result: CheckResult): void {
+    const state = this.#states.get(backend);
+    if (result.type === 'answer') this.#noteGeneration(backend, result);
+    if (state === undefined || backend.generation.id !== this.#servers.generation.id) return;
+    state.isConfirmed = result.type === 'answer' && result.status === 200;
+    const isAnyConfirmed = [...this.#states.values()].some(({ isConfirmed }) => isConfirmed);
     this.#setProblem(backend, state, problemOf(result, { isAnyConfirmed }));
-    if ('status' in result) {
-      const { [READINESS_HEADERS.member]: member, [READINESS_HEADERS.silent]: silent } = result.headers ?? {};
-      if (typeof member === 'string') state.member = member;
-      if (typeof silent === 'string' && backend.isReady) this.#dropSilent(silent.split(','));
-    }
-    // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up, and requests
-    // on one that is cut off from the store would wait for their timeout.
-    if ((isCutOff || state.silent >= BALANCE_LIMITS.silentChecks) && this.#servers.all.some(({ isReady }) => isReady))
-      this.#drop(backend, isCutOff ? 'it cannot read its store' : 'it does not answer');
+    // A server that refuses connections is not silent: it may be shutting down, and still finishes its requests.
+    if (result.type === 'silence' && result.silentMs >= BALANCE_LIMITS.silentMs)
+      this.#leave(backend, 'it does not answer');
+    if (result.type === 'answer') this.#noteMembers(state, result);
+    this.#dropSilent();
+    if (result.type !== 'answer') return;
+    this.#noteStore(backend, state, result);
+    if (backend.isReady && result.slice !== undefined) this.#options.onSlice?.(result.slice);
+  }
+
+  #noteStore(backend: Backend, state: CheckState, { status, text, tookMs, steadyMs }: Announcement): void {
+    const reason = 'it cannot read its store';
+    const endMs = this.#options.clock.nowMs();
+    const check = { startMs: endMs - tookMs, endMs };
+    if (!text.includes('[-]etcd failed')) state.storeFailures.noteSuccess();
+    else if (state.storeFailures.noteFailure(check)) this.#leave(backend, reason);
+    if (status !== 200) return;
+    for (const [other, { storeFailures }] of this.#states)
+      if (other !== backend && storeFailures.noteOtherReady(check, steadyMs)) this.#leave(other, reason);
+  }
+
+  /** Asks each master that another reports as silent, because its next announcement may not be due for seconds. */
+  #noteMembers(state: CheckState, { headers }: Announcement): void {
+    const { [READINESS_HEADERS.member]: member, [READINESS_HEADERS.silent]: silent } = headers;
+    const before = state.reported;
+    if (typeof member === 'string') state.member = member;
+    state.reported = typeof silent === 'string' && state.problem === undefined ? silent.split(',') : [];
+    for (const [{ isReady }, { link, member: id = '' }] of this.#states)
+      if (isReady && state.reported.includes(id) && !before.includes(id)) link.ask();
   }
 
   /** Gives up the servers of all generations but the latest. */
-  #noteGeneration(source: Backend, { status, headers }: Extract<CheckResult, { status: number }>): void {
+  #noteGeneration(source: Backend, { status, headers }: Announcement): void {
     // A server that denies the check sends no headers, and an earlier release sends none at all.
     source.generation = parseGeneration(headers) ?? (status === 200 ? FIRST : source.generation);
     const { id, number } = this.#servers.generation;
-    for (const backend of this.#servers.all) {
-      const state = this.#states.get(backend);
-      if (state === undefined || backend.generation.id === id) continue;
+    for (const [backend, state] of this.#states) {
+      if (backend.generation.id === id) continue;
       const problem = `it belongs to generation ${backend.generation.number}, and another server to generation ${number}`;
       state.isConfirmed = false;
       this.#setProblem(backend, state, problem);
@@ -113,15 +122,21 @@ export class Readiness {
    * Gives up the masters that another reports as silent. The report is not authenticated, so it only confirms what the
    * balancer sees itself: a server that passes its checks keeps its clients, and so does one that is merely busy.
    */
-  #dropSilent(members: readonly string[]): void {
-    const nowMs = this.#options.nowMs();
-    for (const backend of this.#servers.all) {
-      const state = this.#states.get(backend);
-      if (state?.member === undefined || !members.includes(state.member)) continue;
-      if (backend.isReady && nowMs - (state.checkingSinceMs ?? nowMs) >= BALANCE_LIMITS.overdueMs)
-        this.#setProblem(backend, state, 'no answer');
+  #dropSilent(): void {
+    const members = [...this.#states].flatMap(([{ isReady }, { reported }]) => (isReady ? reported : []));
+    for (const [backend, state] of this.#states) {
+      if (state.member === undefined || !members.includes(state.member)) continue;
+      if (backend.isReady && state.link.isOverdue) this.#setProblem(backend, state, 'no answer');
       if (!backend.isReady) this.#drop(backend, 'another master reports it as silent');
     }
+  }
+
+  /**
+   * Closes a server's connections if another is ready. Watches on a frozen or unplugged server would otherwise stay
+   * silent until their clients give up, and requests on one without its store would wait for their timeout.
+   */
+  #leave(backend: Backend, reason: string): void {
+    if (this.#servers.all.some(({ isReady }) => isReady)) this.#drop(backend, reason);
   }
 
   #drop({ url, sockets }: Backend, reason: string): void {
@@ -137,7 +152,7 @@ export class Readiness {
 }
 
 function problemOf(result: CheckResult, { isAnyConfirmed }: { readonly isAnyConfirmed: boolean }): string | undefined {
-  if ('failure' in result) return result.isSilent ? 'no answer' : result.failure;
+  if (result.type !== 'answer') return result.type === 'silence' ? 'no answer' : result.reason;
   // Servers that hide their readiness are used as long as they answer. One that alone denies the check has probably
   // started without its store, and so knows no roles.
   return [200, ...(isAnyConfirmed ? [] : [401, 403])].includes(result.status)

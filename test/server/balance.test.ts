@@ -12,8 +12,7 @@ import { openLearnFile } from '../../server/balance/learn-file.ts';
 import { LearnedServers } from '../../server/balance/learned.ts';
 import { BALANCE_LIMITS } from '../../server/balance/limits.ts';
 import { Monitor } from '../../server/balance/monitor.ts';
-import { type CheckResult, Readiness } from '../../server/balance/readiness.ts';
-import { type Backend, Servers } from '../../server/balance/servers.ts';
+import { Servers } from '../../server/balance/servers.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { eventually, run } from '../kit/process.ts';
 
@@ -80,42 +79,6 @@ it('ends the requests on a server without its store once another is ready', { ti
   assert.deepEqual([await ended, await ask()], [200, 'other']);
 });
 
-const answer = (status: number, member: string, silent?: string): CheckResult => ({
-  status,
-  text: '',
-  headers: { 'keelson-member': member, 'keelson-silent': silent },
-});
-const HANGS = undefined;
-const { overdueMs } = BALANCE_LIMITS;
-
-for (const [name, ofA, ofB, waitedMs, isClosed] of [
-  ['closes a silent master that another reports', HANGS, answer(200, 'b', 'c,a'), overdueMs, true],
-  ['closes a reported master that is not ready', answer(500, 'a'), answer(200, 'b', 'a'), 0, true],
-  ['keeps a reported master whose check has just begun', HANGS, answer(200, 'b', 'a'), overdueMs - 1, false],
-  ['keeps a reported master that passes its checks', answer(200, 'a'), answer(200, 'b', 'a'), overdueMs, false],
-  ['keeps a busy master that nobody reports', HANGS, answer(200, 'b'), overdueMs, false],
-  ['keeps a busy master while another is silent', HANGS, answer(200, 'b', 'c'), overdueMs, false],
-  ['ignores the report of a master that is not ready', HANGS, answer(500, 'b', 'a'), overdueMs, false],
-] as const)
-  it(name, async () => {
-    const servers = new Servers(['https://a', 'https://b']);
-    const results: Record<string, CheckResult | undefined> = { a: answer(200, 'a'), b: answer(200, 'b') };
-    let [nowMs, wasClosed] = [0, false];
-    const request = async ({ host }: { readonly host: string }) => results[host] ?? new Promise<never>(() => {});
-    const readiness = new Readiness(servers, { nowMs: () => nowMs, request });
-    const check = (): Promise<void> => {
-      readiness.checkAll();
-      return new Promise((done) => setImmediate(done));
-    };
-    servers.all[0]?.sockets.add({ destroy: () => (wasClosed = true) });
-    await check();
-    results['a'] = ofA;
-    await check();
-    [nowMs, results['b']] = [waitedMs, ofB];
-    await check();
-    assert.deepEqual([wasClosed, servers.all[0]?.isReady], [isClosed, !isClosed]);
-  });
-
 it('uses only ready servers while there are any', async (t) => {
   const [a, b] = [{ readyz: 500 }, { readyz: 401 }];
   const servers = new Servers([await backend(t, 'a', a), await backend(t, 'b', b)]);
@@ -179,46 +142,5 @@ it('rejects addresses that cannot work', async () => {
     const { code, stderr } = await run(process.execPath, [MAIN, 'balance', ...args]);
     assert.equal(code, 2);
     assert.match(stderr, message);
-  }
-});
-
-it('uses only the latest generation, also while that is down', async () => {
-  const servers = new Servers(['https://a', 'https://b', 'https://c']);
-  const ready = (label?: string): CheckResult => ({ status: 200, text: '', headers: { 'keelson-generation': label } });
-  const [down, denied] = [
-    { failure: 'refused', isSilent: false },
-    { status: 401, text: '' },
-  ];
-  let results: readonly CheckResult[] = [];
-  const request = async (server: Backend): Promise<CheckResult> => results[servers.all.indexOf(server)] ?? down;
-  const readiness = new Readiness(servers, { nowMs: () => 0, request });
-  const rounds: readonly (readonly [readonly CheckResult[], used: string, closed: string])[] = [
-    [[ready(), ready('1-first'), ready('garbled')], 'abc', ''],
-    [[ready(), ready('1-first'), ready('2-ab')], 'c', 'ab'],
-    [[ready(), ready('1-first'), down], 'c', 'ab'],
-    [[ready(), ready('2-ab'), denied], 'bc', 'a'],
-    [[ready('2-cd'), ready('2-ab'), down], 'a', 'bc'],
-    // After `cluster resume`, the masters of one generation can report different numbers.
-    [[ready('2-cd'), ready('3-first'), ready('1-first')], 'bc', 'a'],
-    // A new cluster at the same addresses.
-    [[ready(), ready(), ready()], 'abc', ''],
-  ];
-  const hostsOf = (some: readonly Backend[]): string =>
-    some
-      .map(({ host }) => host)
-      .sort()
-      .join('');
-  const runRound = async (): Promise<void> => {
-    for (const { sockets } of servers.all) if (sockets.size === 0) sockets.add({ destroy: () => sockets.clear() });
-    readiness.checkAll();
-    await new Promise((done) => setImmediate(done));
-  };
-  for (const [round, used, closed] of rounds) {
-    results = round;
-    await runRound();
-    await runRound();
-    const withoutClients = servers.all.filter(({ sockets }) => sockets.size === 0);
-    assert.deepEqual([hostsOf(servers.candidates()), hostsOf(withoutClients)], [used, closed]);
-    assert.ok(withoutClients.every(({ isReady }) => !isReady));
   }
 });

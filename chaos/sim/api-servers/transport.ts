@@ -131,13 +131,13 @@ export class SimTransport implements Transport {
 
 /** Returns a call as the administrator's request. */
 export const requestOf = (
-  { method, body = '', contentType }: HttpCall,
+  { method, body = '', contentType, accept = 'application/json' }: HttpCall,
   url: string,
   signal: CancelSignal,
 ): ApiRequest => ({
   method,
   url,
-  headers: { accept: 'application/json', 'content-type': contentType ?? 'application/json', 'user-agent': 'sim' },
+  headers: { accept, 'content-type': contentType ?? 'application/json', 'user-agent': 'sim' },
   rawHeaders: [],
   clientCertificate: { commonName: 'admin', organizations: ['system:masters'], raw: new Uint8Array() },
   badCertificate: false,

@@ -1,7 +1,8 @@
 import { Prng } from '../../../base/prng.ts';
-import { every } from '../../../io/timers.ts';
+import { READINESS_STREAM } from '../../../base/readiness-stream.ts';
+import type { HealthCall, HealthResponse } from '../../../server/balance/health-link.ts';
 import { BALANCE_LIMITS } from '../../../server/balance/limits.ts';
-import { type CheckResult, Readiness } from '../../../server/balance/readiness.ts';
+import { Readiness } from '../../../server/balance/readiness.ts';
 import { type Backend, Servers } from '../../../server/balance/servers.ts';
 import { SimTransport } from '../api-servers/transport.ts';
 import type { ActiveRun } from '../sim-member.ts';
@@ -34,11 +35,11 @@ export class SimAddress {
     this.#servers = new Servers(masters.map(({ member }) => `https://${member.name}`));
     this.transport = new SimTransport(clock, new Prng(prng.uint32()), (host) => this.#masters.get(host));
     const readiness = new Readiness(this.#servers, {
-      nowMs: () => clock.nowMs(),
-      request: (backend) => this.#check(backend),
+      clock,
+      request: (backend, call) => this.#requestHealth(backend, call),
       onChange: (url, problem) => world.note(() => `balancer: ${url}: ${problem ?? 'ready'}`),
     });
-    every(clock, BALANCE_LIMITS.checkIntervalMs, () => readiness.checkAll());
+    readiness.follow();
   }
 
   get areAllReady(): boolean {
@@ -70,11 +71,13 @@ export class SimAddress {
     return this.#connect(this.#servers.candidates());
   }
 
-  async #check({ url }: Backend): Promise<CheckResult> {
-    const timeoutMs = BALANCE_LIMITS.checkTimeoutMs;
-    const result = await this.transport.exchange({ method: 'GET', url: `${url}/readyz`, timeoutMs });
-    if (result.type === 'answer') return { status: result.status, text: result.body, headers: result.headers ?? {} };
-    return { failure: result.why, isSilent: result.why.startsWith('no answer') };
+  async #requestHealth({ url }: Backend, { signal, onLine }: HealthCall): Promise<HealthResponse> {
+    const timeoutMs = BALANCE_LIMITS.streamMs;
+    const call = { method: 'GET', url: `${url}/readyz`, accept: READINESS_STREAM, timeoutMs, signal };
+    const end = await this.transport.lines(call, onLine);
+    if (end.type === 'failed') throw new Error(end.why);
+    const { status, body } = end.type === 'refused' ? end : { status: 200, body: '' };
+    return { status, text: body, headers: {} };
   }
 }
 

@@ -29,6 +29,7 @@ export type DispatcherCalls = {
   /** Returns the error of each line, or null if it was written. */
   appendAudit(lines: readonly Buffer[]): readonly (string | null)[];
   metrics(none: null): string;
+  indicators(none: null): string;
   usage(none: null): UsageReport;
 };
 
@@ -41,6 +42,7 @@ export type WorkerCalls = {
   /** Announces a SIGTERM that is for this worker alone, and asks all its clients to connect again. */
   retire(none: null): void;
   metrics(none: null): string | undefined;
+  indicators(none: null): string | undefined;
   usage(none: null): UsageReport | undefined;
 };
 

@@ -30,6 +30,7 @@ const OF_EACH: readonly (readonly [
 /** Returns the reports of all workers together. */
 export function poolReports(running: () => readonly WorkerProcess[]): ServerReports {
   const merged = new MergedMetrics();
+  const indicators = new MergedMetrics();
   // The others' deadline begins with the first response, so that a slow machine does not yield an empty report.
   const gather = async <Name extends keyof ServerReports>(name: Name) => {
     const asked = running()
@@ -45,6 +46,7 @@ export function poolReports(running: () => readonly WorkerProcess[]): ServerRepo
   };
   return {
     metrics: coalesce(async () => merged.merge(new Map(await gather('metrics'))) + describeEach(running())),
+    indicators: coalesce(async () => indicators.merge(new Map(await gather('indicators')))),
     usage: coalesce(async () => {
       const reports = (await gather('usage')).flatMap(([, report]) => report ?? []);
       return sumWorkers(`${hostname()}-${process.pid}`, reports);

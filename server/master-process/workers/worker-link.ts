@@ -31,6 +31,8 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
   readonly #memory: MemoryMonitor;
   readonly #clients = new WorkerClients();
   #others: OthersState = { ...UNREPORTED, isStarting: true };
+  /** The latest exchange, which may be in progress. */
+  #exchanged: Promise<void> | undefined;
   #own: (ServerReports & { readonly accounts: Accounts }) | undefined;
 
   constructor({ index, count }: WorkerSlot, memory: MemoryMonitor) {
@@ -45,6 +47,7 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
         return sleep(machineClock, WORKER_LIMITS.lingerMs);
       },
       metrics: () => this.#own?.metrics(),
+      indicators: () => this.#own?.indicators(),
       usage: () => this.#own?.usage(),
     });
     void this.#keepExchanging();
@@ -54,14 +57,18 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
     return this.#others.enforcedRevision;
   }
 
-  async areOthersStarting(): Promise<boolean> {
-    if (this.#others.isStarting) await this.#exchange();
-    return this.#others.isStarting;
+  async checkOthers(): Promise<string | undefined> {
+    await (this.#others.isStarting ? this.#exchange() : this.#exchanged);
+    return this.#others.isStarting ? 'still starting' : undefined;
   }
 
   share(own: ServerReports, accounts: Accounts): ServerReports {
     this.#own = { ...own, accounts };
-    return { metrics: () => this.#call('metrics', null), usage: () => this.#call('usage', null) };
+    return {
+      metrics: () => this.#call('metrics', null),
+      indicators: () => this.#call('indicators', null),
+      usage: () => this.#call('usage', null),
+    };
   }
 
   readonly openPort: OpenPort = async (server, { host, port }) => {
@@ -85,7 +92,11 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
   }
 
   async #keepExchanging(): Promise<never> {
-    for (; ; await sleep(machineClock, WORKER_LIMITS.exchangeMs)) await this.#exchange();
+    for (;;) {
+      this.#exchanged = this.#exchange();
+      await this.#exchanged.catch(() => undefined);
+      await sleep(machineClock, WORKER_LIMITS.exchangeMs);
+    }
   }
 
   async #exchange(): Promise<void> {
@@ -97,7 +108,7 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
       controllers: isPrimary(this) ? memory.other : undefined,
       accounts: accounts?.heaviest() ?? new Map(),
       enforcedRevision: this.enforcedRevision,
-    }).catch(() => this.#others);
+    });
     memory.workers = this.#others.memory;
     if (!isPrimary(this)) memory.other = this.#others.controllers;
     accounts?.useElsewhere(this.#others.accounts);
