@@ -3,6 +3,7 @@ import type { ClusterObjects } from './api/cluster-objects.ts';
 import type { Secret } from './api/core/secret.ts';
 import type { LabelWriter } from './authn/legacy-token-use.ts';
 import type { ObjectLookup } from './authn/service-account.ts';
+import { wholeObject } from './cache/whole-objects.ts';
 import { isNotFound, unless } from './controller-api/calls.ts';
 import { namespaceObject } from './controllers/system-namespaces.ts';
 import { notFound } from './errors.ts';
@@ -19,8 +20,9 @@ export function clusterLookup(catalog: Catalog, registry: Registry): ObjectLooku
     async find(resource, namespace, name): Promise<KubeObject | undefined> {
       const definition = catalog.lookup('', 'v1', resource);
       if (definition === undefined) return undefined;
-      const cached = registry.cache(definition).get(namespace, name);
-      return cached?.object() ?? unless(registry.get(definition, namespace, name), isNotFound);
+      const cached = registry.cache(definition, 'keys').get(namespace, name);
+      if (cached !== undefined) return (await wholeObject(cached)).object();
+      return unless(registry.get(definition, namespace, name), isNotFound);
     },
   };
 }
@@ -43,15 +45,16 @@ export function createSecretLabelWriter(catalog: Catalog, registry: Registry): L
 
 /**
  * Looks up Secrets of kube-system only in the cache, because unauthenticated requests can trigger lookups and must not
- * load the store.
+ * load the store. Only a Secret that exists is read, and then stays in the cache.
  */
 export function systemSecrets(catalog: Catalog, registry: Registry): (name: string) => Promise<Secret | undefined> {
   return async (name) => {
     const definition = catalog.lookup('', 'v1', 'secrets');
     if (definition === undefined) return undefined;
-    const cache = registry.cache(definition);
+    const cache = registry.cache(definition, 'keys');
     await cache.ready();
-    return cache.get('kube-system', name)?.object() as Secret | undefined;
+    const found = cache.get('kube-system', name);
+    return found && ((await wholeObject(found)).object() as Secret);
   };
 }
 

@@ -87,6 +87,7 @@ export interface KindFacts<T> {
     Pick<
       ResourceDefinition,
       | 'textFields'
+      | 'summary'
       | 'indexedFields'
       | 'unknownFieldSelector'
       | 'rejectsNamespaceSelector'

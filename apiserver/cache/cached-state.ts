@@ -7,15 +7,18 @@ import { Entry } from './entry.ts';
 import { Indexes } from './indexes.ts';
 import { Packer, type PackingLimits } from './packer.ts';
 import { ObjectsByPath } from './sorted-objects.ts';
-import type { Change, Place, UnreadableEntry } from './store-source.ts';
+import { type Change, isUnreadable, type Place, type UnreadableEntry } from './store-source.ts';
+import type { Summary } from './summary.ts';
 import type { CacheEvent } from './types.ts';
+
+type Kept = Entry | Summary;
 
 /**
  * The keys of one resource: its objects, and the keys whose values cannot be read. An object that becomes unreadable
  * keeps its last readable state, so that no subscriber takes it for deleted.
  */
 export class CachedState {
-  readonly objects = new ObjectsByPath<Entry>();
+  readonly objects = new ObjectsByPath<Kept>();
   readonly unreadable = new Map<string, UnreadableEntry>();
   readonly indexes: Indexes;
   /** The size of the objects of each namespace. */
@@ -52,22 +55,26 @@ export class CachedState {
 
   /** Applies a change. Returns its event, unless no readable state is affected. */
   apply({ place, entry, revision }: Change): CacheEvent | undefined {
-    const path = entry instanceof Entry ? entry.path : pathOf(place);
-    if (entry !== undefined && !(entry instanceof Entry)) {
+    const path = entry === undefined || isUnreadable(entry) ? pathOf(place) : entry.path;
+    if (entry !== undefined && isUnreadable(entry)) {
       this.unreadable.set(path, entry);
       return undefined;
     }
     this.unreadable.delete(path);
     const previous = this.objects.get(path);
     const event = entry === undefined ? previous && deletion(previous, revision) : write(entry, previous);
-    if (previous !== undefined) {
-      this.#packer.remove(previous);
-      this.#count(previous.namespace, -previous.sizeBytes);
-    }
+    if (previous !== undefined) this.#release(previous);
     if (entry !== undefined) this.#set(entry);
     else this.objects.delete(path);
     if (event !== undefined) this.indexes.apply(event);
     return event;
+  }
+
+  /** Replaces a current object with its summary, or the reverse. That is no event. */
+  exchange(previous: Kept, next: Kept): void {
+    this.#release(previous);
+    this.#set(next);
+    this.indexes.apply(write(next, previous));
   }
 
   /**
@@ -75,17 +82,17 @@ export class CachedState {
    * change meanwhile. Deletions carry `revision`, because theirs is lost.
    */
   async successor(
-    entries: readonly (Entry | UnreadableEntry)[],
+    entries: readonly (Kept | UnreadableEntry)[],
     revision: number,
+    { isNewHistory = false } = {},
   ): Promise<{ readonly state: CachedState; readonly differences: readonly CacheEvent[] }> {
     const state = new CachedState(this.#clock, this.#packing);
     const pacer = new Pacer(this.#clock);
     const differences: CacheEvent[] = [];
     await pacer.each(entries, (entry) => {
-      const previous = this.objects.get(entry instanceof Entry ? entry.path : pathOf(entry));
-      if (!(entry instanceof Entry)) state.unreadable.set(pathOf(entry), entry);
-      // After a change of the store's history, the same revision may stand for another value.
-      const isNew = entry instanceof Entry && previous?.bytes.equals(entry.bytes) !== true;
+      const previous = this.objects.get(isUnreadable(entry) ? pathOf(entry) : entry.path);
+      if (isUnreadable(entry)) state.unreadable.set(pathOf(entry), entry);
+      const isNew = !isUnreadable(entry) && (previous === undefined || !isSame(entry, previous, { isNewHistory }));
       if (isNew) differences.push(write(entry, previous));
       const kept = isNew ? entry : previous;
       if (kept !== undefined) state.#set(kept);
@@ -97,10 +104,15 @@ export class CachedState {
     return { state, differences };
   }
 
-  #set(entry: Entry): void {
+  #set(entry: Kept): void {
     this.objects.set(entry);
-    this.#packer.add(entry);
+    if (entry instanceof Entry) this.#packer.add(entry);
     this.#count(entry.namespace, entry.sizeBytes);
+  }
+
+  #release(entry: Kept): void {
+    if (entry instanceof Entry) this.#packer.remove(entry);
+    this.#count(entry.namespace, -entry.sizeBytes);
   }
 
   #count(namespace: string, sizeBytes: number): void {
@@ -113,14 +125,18 @@ export class CachedState {
 
 const pathOf = ({ namespace, name }: Place): string => objectPath(namespace, name);
 
-const write = (object: Entry, previous: Entry | undefined): CacheEvent => ({
+/** After a change of the store's history, the same revision may stand for another value. */
+const isSame = (a: Kept, b: Kept, { isNewHistory }: { readonly isNewHistory: boolean }): boolean =>
+  a.isSummary || b.isSummary ? !isNewHistory && a.resourceVersion === b.resourceVersion : a.bytes.equals(b.bytes);
+
+const write = (object: Kept, previous: Kept | undefined): CacheEvent => ({
   type: previous ? 'MODIFIED' : 'ADDED',
   object,
   previous,
   resourceVersion: object.resourceVersion,
 });
 
-const deletion = (previous: Entry, resourceVersion: number): CacheEvent => ({
+const deletion = (previous: Kept, resourceVersion: number): CacheEvent => ({
   type: 'DELETED',
   object: previous.at(resourceVersion),
   previous,

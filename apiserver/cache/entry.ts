@@ -1,9 +1,9 @@
-import { readJson } from '../scheme/exact-json.ts';
-import { isArray, type Json, type KubeObject } from '../scheme/json.ts';
-import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import { objectPath } from '../store/keys.ts';
 import { bodyStart, isPartial, labelsIn, metadataSpan, replaceResourceVersion } from '../store/served-bytes.ts';
+import { decodeFrozen } from './decode.ts';
 import { applyDelta } from './delta.ts';
+import type { Summary } from './summary.ts';
 import type { CachedObject } from './types.ts';
 
 /** A list, because an object has few selected fields and a Map for each object would be several times as large. */
@@ -25,6 +25,8 @@ export class Entry implements CachedObject {
   readonly sizeBytes: number;
   readonly isComplete: boolean;
   isOwn = false;
+  /** The summary of this state, once one exists. */
+  summary: Summary | undefined;
   /** The object's bytes or, once it is packed, those of its model. */
   #bytes: Buffer;
   #delta: string | undefined;
@@ -46,6 +48,10 @@ export class Entry implements CachedObject {
 
   get bytes(): Buffer {
     return this.#delta === undefined ? this.#bytes : applyDelta(this.#bytes, this.#delta, this.sizeBytes);
+  }
+
+  get isSummary(): false {
+    return false;
   }
 
   get isPacked(): boolean {
@@ -89,7 +95,7 @@ export class Entry implements CachedObject {
   object(): KubeObject {
     const known = this.#decoded?.deref();
     if (known !== undefined) return known;
-    const decoded = deepFreeze(parseWithFieldSets(this.bytes.toString('utf8'), readJson, FROM_STORE) as KubeObject);
+    const decoded = decodeFrozen(this.bytes);
     this.#decoded = new WeakRef(decoded);
     return decoded;
   }
@@ -101,16 +107,7 @@ export class Entry implements CachedObject {
     return text;
   }
 
-  /** Returns the same state with a later resourceVersion, as a DELETED event carries it. */
   at(resourceVersion: number): Entry {
     return new Entry(this, resourceVersion, replaceResourceVersion(this.bytes, resourceVersion)).unshare();
   }
-}
-
-function deepFreeze<T extends Json>(value: T): T {
-  // A frozen value is frozen down to its leaves.
-  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
-  if (isArray(value)) for (const item of value) deepFreeze(item);
-  else for (const name in value) deepFreeze(value[name] as Json);
-  return Object.freeze(value);
 }

@@ -1,19 +1,20 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { type EventLog, firstAfter } from './event-index.ts';
 import { CACHE_LIMITS } from './limits.ts';
+import { heldBy } from './summary.ts';
 import type { CacheEvent } from './types.ts';
 
 /** The memory for the histories of one server's caches. The largest history drops events when it is used up. */
 export class HistoryBudget {
   readonly clock: Clock;
-  readonly #maxBytes: number;
+  readonly maxBytes: number;
   readonly #histories = new Set<History>();
   #usedBytes = 0;
 
   /** `limitBytes` is the server's memory limit. */
   constructor(clock: Clock, limitBytes: number = Number.POSITIVE_INFINITY) {
     this.clock = clock;
-    this.#maxBytes = Math.min(CACHE_LIMITS.maxHistoriesBytes, CACHE_LIMITS.historiesShare * limitBytes);
+    this.maxBytes = Math.min(CACHE_LIMITS.maxHistoriesBytes, CACHE_LIMITS.historiesShare * limitBytes);
   }
 
   /** Called when the size of a history has changed. */
@@ -24,7 +25,7 @@ export class HistoryBudget {
   }
 
   enforce(): void {
-    while (this.#usedBytes > this.#maxBytes) {
+    while (this.#usedBytes > this.maxBytes) {
       let largest: History | undefined;
       for (const history of this.#histories) if (history.sizeBytes > (largest?.sizeBytes ?? 0)) largest = history;
       largest?.dropOldest({ isFull: true });
@@ -136,4 +137,5 @@ export class History {
   }
 }
 
-const sizeOf = ({ object, previous }: CacheEvent): number => Math.max(object.sizeBytes, previous?.sizeBytes ?? 0);
+/** Returns the memory that an event adds to a history. */
+export const sizeOf = ({ object, previous }: CacheEvent): number => Math.max(heldBy(object), heldBy(previous));

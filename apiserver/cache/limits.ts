@@ -24,6 +24,8 @@ export const CACHE_LIMITS = {
    */
   maxStoreHistoryEvents: 20_000,
   storeHistoryTimeoutMs: 15_000,
+  /** Watchers by name that read the history of their own key at the same time. Further ones get 410. */
+  maxKeyHistoryReads: 8,
   /** How long those events are kept for other watchers. */
   storeHistoryKeptMs: 10_000,
   /** How long a read waits for the cache to catch up with the store. */
@@ -41,8 +43,8 @@ export const CACHE_LIMITS = {
   maxBackoffMs: 2_000,
   /** How long a read waits for a cache that is being filled. */
   readyTimeoutMs: 30_000,
-  /** Keys in one read when a cache is compared with the store after a broken watch. */
-  comparedKeysPerPage: 10_000,
+  /** Keys in one read without their values. */
+  keysPerPage: 10_000,
   /** Objects in one chunk of the order index; a full one is split. */
   orderChunk: 512,
   /** Fewer objects or events than this are scanned instead of indexed. */
@@ -63,6 +65,19 @@ export const CACHE_LIMITS = {
   maxDeltaShare: 0.25,
   /** Number of families whose model is remembered. When it is reached, all get new models. */
   models: 2_048,
+  /** The caches of all processes together keep evictable objects in this part of the memory, and at most this size. */
+  valuesShare: 1 / 16,
+  maxValuesBytes: 256 * 1024 * 1024,
+  /** A summary would save little on a smaller object. Each selectable field adds to that size. */
+  minEvictedBytes: 512,
+  summaryFieldBytes: 64,
+  /** One reader loads this much from the store at a time, or one larger object. */
+  loadBytes: 1024 * 1024,
+  loadObjects: 256,
+  /** The assumed size of a value of which only the key was read. */
+  unknownValueBytes: 1024 * 1024,
+  /** A cache without subscribers is dropped after one to two of these periods without a read. */
+  idleCacheMs: 300_000,
   /** A longer response of the store is applied in parts of about this many changes. A revision is never split. */
   changesPerStep: 64,
 } as const;

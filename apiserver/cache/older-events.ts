@@ -3,8 +3,8 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { EventLog } from './event-index.ts';
 import { CACHE_LIMITS } from './limits.ts';
 
-/** Reads the events after one revision up to another. Returns undefined if they are not available. */
-type Read = (after: number, upTo: number) => Promise<EventLog | undefined>;
+/** Reads the events after one revision up to another, which `kept` follow. Returns undefined if they are not available. */
+type Read = (after: number, upTo: number, kept: EventLog) => Promise<EventLog | undefined>;
 
 /**
  * The events from before a cache's own history. When a server restarts, all its watchers ask for nearly the same ones,
@@ -68,7 +68,7 @@ export class OlderEvents {
       .map((caller) => caller.after)
       .sort((a, b) => a - b);
     const after = starts[this.#unavailable < 0 ? 0 : starts.length >> 1] ?? later.after;
-    const read = await this.#read(after, later.after).catch((error: unknown) => {
+    const read = await this.#read(after, later.after, later.events).catch((error: unknown) => {
       // Otherwise the oldest watcher would cause the same timeout for all others each time that they retry.
       if (error instanceof StoreError && error.code === 'DEADLINE_EXCEEDED') {
         this.#unavailable = after;

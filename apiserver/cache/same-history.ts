@@ -41,7 +41,7 @@ export async function compareHistory(
   try {
     let count = 0;
     let hasLastWrite = false;
-    const wanted = { revision, keysOnly: true, limit: CACHE_LIMITS.comparedKeysPerPage };
+    const wanted = { revision, keysOnly: true, limit: CACHE_LIMITS.keysPerPage };
     for await (const page of pagesUnder(kv, prefix, wanted, call)) {
       for (const { key, modRevision } of page.values) {
         if (known.revisionAt(placeOfKey(source, key)) !== modRevision) return 'changed';

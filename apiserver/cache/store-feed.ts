@@ -10,20 +10,29 @@ import { KeyPending } from '../scheme/pending-key.ts';
 import { eachWithConversions, isConversionPending } from '../scheme/remote-conversion.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
-import { valueBuffer } from '../store/object-store.ts';
+import { rangeOf, valueBuffer } from '../store/object-store.ts';
 import { pagesUnder } from '../store/pages.ts';
 import { faultOf, type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
+import type { Evictor } from './evictor.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { Packer, type PackingLimits } from './packer.ts';
 import { Preview } from './preview.ts';
 import { compareHistory, type KnownState, type LastWrite, lastWriteOf } from './same-history.ts';
 import { knowsProgress, newestUnder } from './store-progress.ts';
-import { type Change, placeOfKey, type StoreSource, type UnreadableEntry, watchOf } from './store-source.ts';
+import {
+  type Change,
+  isUnreadable,
+  placeOfKey,
+  type StoreSource,
+  type UnreadableEntry,
+  watchOf,
+} from './store-source.ts';
+import type { Summary } from './summary.ts';
 
 /** The whole state of a resource at one revision. */
 export interface Snapshot {
-  readonly entries: readonly (Entry | UnreadableEntry)[];
+  readonly entries: readonly (Entry | Summary | UnreadableEntry)[];
   readonly revision: number;
   /** The revisions that the target has seen so far belong to another history of the store. */
   readonly isNewHistory: boolean;
@@ -52,6 +61,7 @@ export class StoreFeed {
   readonly preview = new Preview();
   readonly #source: StoreSource;
   readonly #target: FeedTarget;
+  readonly #evictor: Evictor;
   readonly #clock: Clock;
   readonly #packing: PackingLimits | undefined;
   readonly #random: Random;
@@ -75,6 +85,7 @@ export class StoreFeed {
   constructor(
     options: {
       readonly source: StoreSource;
+      readonly evictor: Evictor;
       readonly clock: Clock;
       readonly packing?: PackingLimits | undefined;
       readonly random: Random;
@@ -84,6 +95,7 @@ export class StoreFeed {
   ) {
     this.#source = options.source;
     this.#target = target;
+    this.#evictor = options.evictor;
     this.#clock = options.clock;
     this.#packing = options.packing;
     this.#random = options.random;
@@ -203,33 +215,56 @@ export class StoreFeed {
       if (history === 'changed')
         this.#onError(`the history of the store has changed: reloading ${this.#source.prefix}`, undefined);
     }
-    await this.#fill().finally(() => this.preview.end());
+    try {
+      await this.#fill();
+    } finally {
+      this.preview.end();
+      this.#evictor.cancelReservations();
+    }
     this.#next = 'compare';
   }
 
   async #fill(): Promise<void> {
     const { kv, prefix } = this.#source;
-    const entries: (Entry | UnreadableEntry)[] = [];
+    const entries: (Entry | Summary | UnreadableEntry)[] = [];
     const call = { signal: this.#stop.signal, timeoutMs: STORE_LIMITS.callTimeoutMs };
     let revision = 0;
     let last: KeyValue | undefined;
     const pacer = new Pacer(this.#clock);
     // Packing only afterwards would need the memory for all whole objects once.
     const packer = new Packer(this.#packing);
-    for await (const page of pagesUnder(kv, prefix, {}, call)) {
+    const keysOnly = this.#evictor.detail === 'keys';
+    const wanted = keysOnly ? { keysOnly, limit: CACHE_LIMITS.keysPerPage } : {};
+    for await (const page of pagesUnder(kv, prefix, wanted, call)) {
       revision = page.revision;
-      const read = await eachWithConversions(page.values, (value) => this.#entryOf(value), pacer);
+      const read = await eachWithConversions(page.values, (value) => this.#initialEntryOf(value), pacer);
       entries.push(...read);
-      const readable = read.filter((entry) => entry instanceof Entry);
+      const readable = read.flatMap((entry) => (isUnreadable(entry) ? [] : entry));
       this.preview.add(readable);
-      await pacer.each(readable, (entry) => packer.add(entry));
+      await pacer.each(
+        read.filter((entry) => entry instanceof Entry),
+        (entry) => packer.add(entry),
+      );
       for (const value of page.values) if (value.modRevision > (last?.modRevision ?? 0)) last = value;
     }
-    this.#lastWrite = last && lastWriteOf(last);
+    this.#lastWrite = last && lastWriteOf(keysOnly ? await this.#withValue(last, revision) : last);
     this.#undecryptable = undefined;
     const isNewHistory = this.#next === 'start-over' || revision < this.#target.revision;
     this.preview.complete(revision);
     await this.#target.refill({ entries, revision, isNewHistory });
+  }
+
+  #initialEntryOf(kv: KeyValue): Entry | Summary | UnreadableEntry {
+    if (this.#evictor.detail === 'keys')
+      return this.#evictor.keyOf(placeOfKey(this.#source, kv.key), kv.modRevision, CACHE_LIMITS.unknownValueBytes);
+    const entry = this.#entryOf(kv);
+    return entry instanceof Entry ? this.#evictor.reserve(entry) : entry;
+  }
+
+  async #withValue(kv: KeyValue, revision: number): Promise<KeyValue> {
+    const call = { signal: this.#stop.signal, timeoutMs: STORE_LIMITS.callTimeoutMs };
+    const [found] = (await this.#source.kv.range(rangeOf({ key: kv.key, revision }), call)).kvs;
+    return found === undefined ? kv : decodeKeyValue(found);
   }
 
   /** Follows the store until the watch ends. */
@@ -291,9 +326,10 @@ export class StoreFeed {
    * One broken object must not stop the cache of all others, so it becomes an UnreadableEntry. Errors: TransformError,
    * because a missing encryption key concerns many objects and may be supplied at any time.
    */
-  #entryOf(kv: KeyValue): Entry | UnreadableEntry {
+  #entryOf(kv: KeyValue): Entry | Summary | UnreadableEntry {
     const { key, modRevision: resourceVersion } = kv;
     const place = placeOfKey(this.#source, key);
+    if (!this.#evictor.wantsValue(place)) return this.#evictor.keyOf(place, resourceVersion, kv.value.length);
     try {
       const value = valueBuffer(kv);
       return (

@@ -7,19 +7,28 @@ import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchRespons
 import { eachWithConversions } from '../scheme/remote-conversion.ts';
 import { valueBuffer } from '../store/object-store.ts';
 import { Entry } from './entry.ts';
+import { sizeOf } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { knowsProgress } from './store-progress.ts';
 import { placeOfKey, type StoreSource, watchOf } from './store-source.ts';
 import type { CacheEvent } from './types.ts';
 
+interface HistoryRange {
+  readonly from: number;
+  readonly upTo: number;
+  readonly maxBytes: number;
+  /** Default: all keys of the source. */
+  readonly key?: string;
+}
+
 /**
  * Returns the events of [from, upTo] from the store's own history. Undefined if the store has compacted one of them or
- * the state before it, if there are more than the limit, or if the store cannot report where they end. Errors:
+ * the state before it, if they are too many or too large, or if the store cannot report where they end. Errors:
  * StoreError, and those of `source.toServed`.
  */
 export async function readStoreHistory(
   { source, clock }: { readonly source: StoreSource; readonly clock: Clock },
-  { from, upTo }: { readonly from: number; readonly upTo: number },
+  { from, upTo, maxBytes, key }: HistoryRange,
   signal: CancelSignal,
 ): Promise<readonly CacheEvent[] | undefined> {
   if (from > upTo) return [];
@@ -35,9 +44,10 @@ export async function readStoreHistory(
   // A watch that is still catching up ignores progress requests, so repeat them until it responds.
   const stopAsking = every(clock, CACHE_LIMITS.progressIntervalMs, () => stream.requestProgress());
   const events: CacheEvent[] = [];
+  let sizeBytes = 0;
   let created = false;
   try {
-    stream.create(watchOf(source.prefix, from, true));
+    stream.create({ ...watchOf(source.prefix, from, true), ...(key !== undefined && { key, rangeEnd: '' }) });
     stream.requestProgress();
     for (;;) {
       const responses = await stream.next();
@@ -50,9 +60,12 @@ export async function readStoreHistory(
         if (response.compactRevision > 0) return undefined;
         if (response.canceled) throw new StoreError('WATCH_CANCELED', response.cancelReason);
         if (response.events.some(lacksPrevious)) return undefined;
-        for (const event of await eachWithConversions(response.events, (one) => eventOf(source, one, upTo), pacer))
-          if (event !== undefined) events.push(event);
-        if (events.length > CACHE_LIMITS.maxStoreHistoryEvents) return undefined;
+        for (const event of await eachWithConversions(response.events, (one) => eventOf(source, one, upTo), pacer)) {
+          if (event === undefined) continue;
+          events.push(event);
+          sizeBytes += sizeOf(event);
+        }
+        if (events.length > CACHE_LIMITS.maxStoreHistoryEvents || sizeBytes > maxBytes) return undefined;
         created ||= response.created;
         // Progress that is reported before the watch exists says nothing about it.
         if (created && reportedUpTo(response) >= upTo) return events;

@@ -1,8 +1,10 @@
 import { prefixEnd } from '../../base/bytes.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { WatchCreateRequest } from '../../proto/gen/etcd.ts';
+import { objectPath, toKey } from '../store/keys.ts';
 import type { Unreadable } from '../store/unreadable.ts';
 import type { Entry } from './entry.ts';
+import type { Summary } from './summary.ts';
 
 export interface Place {
   readonly namespace: string;
@@ -30,11 +32,16 @@ export interface UnreadableEntry extends Unreadable, Place {
 export interface Change {
   readonly place: Place;
   /** The new entry, or undefined if the key was deleted. */
-  readonly entry: Entry | UnreadableEntry | undefined;
+  readonly entry: Entry | Summary | UnreadableEntry | undefined;
   readonly revision: number;
 }
 
 export const placeOfKey = (source: StoreSource, key: string): Place => source.placeOf(key.slice(source.prefix.length));
+
+export const keyOfPlace = (source: StoreSource, { namespace, name }: Place): string =>
+  source.prefix + toKey(objectPath(namespace, name));
+
+export const isUnreadable = (entry: Entry | Summary | UnreadableEntry): entry is UnreadableEntry => 'reason' in entry;
 
 export const watchOf = (prefix: string, startRevision: number, prevKv: boolean): WatchCreateRequest => ({
   key: prefix,

@@ -27,6 +27,10 @@ export class Subscribers {
     this.#onError = onError;
   }
 
+  get isEmpty(): boolean {
+    return this.#ofEverything.size === 0 && this.#routes.size === 0;
+  }
+
   /** Returns a function that removes the subscriber. */
   add(subscriber: Subscriber, term: Term | undefined): () => void {
     if (term === undefined) {

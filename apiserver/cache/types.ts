@@ -3,6 +3,12 @@ import type { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 
 /**
+ * The least that a cache has of each object: its name and resourceVersion, its summary (summarize.ts), or all of it.
+ * With the first two, any object may be a summary.
+ */
+export type Detail = 'keys' | 'summaries' | 'objects';
+
+/**
  * One object as it is served: its JSON bytes (in the storage version, resourceVersion spliced in), decoded on demand.
  */
 export interface CachedObject {
@@ -16,7 +22,10 @@ export interface CachedObject {
    * object (packer.ts) returns a new buffer each time.
    */
   readonly bytes: Buffer;
+  /** The size of the whole object. For a mere key, it is an estimate. */
   readonly sizeBytes: number;
+  /** `bytes` and `object` have only a part of the object, which must not be served. See whole-objects.ts. */
+  readonly isSummary: boolean;
   /** The bytes have all fields of the stored value, so an update may start from them. */
   readonly isComplete: boolean;
   readonly labels: Readonly<Record<string, string>>;
@@ -30,6 +39,8 @@ export interface CachedObject {
   object(): KubeObject;
   /** Returns the result of `read`, which is called once for each `id`. */
   remember(id: string, read: (object: CachedObject) => string): string;
+  /** Returns this state with the resourceVersion of the change that ended it, as a DELETED event carries it. */
+  at(resourceVersion: number): CachedObject;
 }
 
 /** A field or label by which objects are selected. See attributes.ts. */
@@ -52,6 +63,12 @@ export interface CacheEvent {
   readonly object: CachedObject;
   readonly previous: CachedObject | undefined;
   readonly resourceVersion: number;
+}
+
+/** The events that a watcher has missed up to a revision. */
+export interface PastEvents {
+  readonly events: readonly CacheEvent[];
+  readonly upTo: number;
 }
 
 export interface ObjectsPage {
@@ -77,6 +94,8 @@ export interface ResourceCache {
   readonly size: number;
   /** Returns the last readable state of an object. Call `checkReadable` before concluding that it does not exist. */
   get(namespace: string, name: string): CachedObject | undefined;
+  /** Returns the summary of one of its objects. It keeps its identity when the object is evicted or loaded. */
+  summaryOf(object: CachedObject): CachedObject;
   /** Errors: ApiError 500 if the named object is unreadable or, without a name, any of the namespace ('': of all). */
   checkReadable(namespace: string, name?: string): void;
   /** Returns the objects of one namespace or of all, in key order. Errors: ApiError 500 if one is unreadable. */
@@ -109,12 +128,9 @@ export interface ResourceCache {
   /**
    * For a revision before the window, reads the store's own history up to where the window begins. Follow it with
    * `since` of the last revision returned. `term` is used as in `concerning`. Errors: ApiError Expired when the store has
-   * compacted the revision.
+   * compacted the revision. A watcher of only `one` object may get its events up to a later revision.
    */
-  storeHistory(
-    revision: number,
-    term?: Term,
-  ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }>;
+  storeHistory(revision: number, term?: Term, one?: Pick<CachedObject, 'namespace' | 'name'>): Promise<PastEvents>;
   /**
    * `onEvents` is called in revision order, synchronously, after the cache holds the change. When the store has
    * compacted the changes in between, only the differences can be reported: changes are missing in them, and an object

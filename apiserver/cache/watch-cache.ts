@@ -12,19 +12,28 @@ import {
   tooLargeResourceVersion,
   WATCH_EXPIRED,
 } from '../store/store-failure.ts';
-import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
+import type { Unreadable } from '../store/unreadable.ts';
 import { CachedState } from './cached-state.ts';
 import { eventsAfter } from './event-index.ts';
+import { type EvictionOptions, Evictor } from './evictor.ts';
 import type { FreshRevision } from './fresh-revision.ts';
 import { History, type HistoryBudget } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
-import { OlderEvents } from './older-events.ts';
+import { MissedEvents } from './missed-events.ts';
 import type { PackingLimits } from './packer.ts';
 import { type FeedTarget, type Snapshot, StoreFeed } from './store-feed.ts';
-import { readStoreHistory } from './store-history.ts';
 import type { Change, Place, StoreSource } from './store-source.ts';
 import { Subscribers } from './subscribers.ts';
-import type { Attribute, CachedObject, CacheEvent, ObjectsPage, ResourceCache, Term } from './types.ts';
+import type {
+  Attribute,
+  CachedObject,
+  CacheEvent,
+  Detail,
+  ObjectsPage,
+  PastEvents,
+  ResourceCache,
+  Term,
+} from './types.ts';
 
 export interface WatchCacheOptions {
   readonly source: StoreSource;
@@ -35,6 +44,7 @@ export interface WatchCacheOptions {
   /** The attributes that are indexed as soon as the cache is large. */
   readonly indexed?: readonly Attribute[];
   readonly packing?: PackingLimits | undefined;
+  readonly eviction: EvictionOptions;
   readonly histories: HistoryBudget;
   readonly clock: Clock;
   readonly random: Random;
@@ -56,7 +66,8 @@ const prefixOf = (namespace: string): string => objectPath(namespace, '');
 export class WatchCache implements ResourceCache, FeedTarget {
   readonly #options: WatchCacheOptions;
   readonly #subscribers: Subscribers;
-  readonly #older: OlderEvents;
+  readonly #missed: MissedEvents;
+  readonly #evictor: Evictor;
   readonly #feed: StoreFeed;
   #state: CachedState;
   readonly #history: History;
@@ -81,9 +92,14 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#history = new History(options.histories);
     this.#state = new CachedState(options.clock, options.packing);
     this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
-    const read = (after: number, upTo: number) => readStoreHistory(options, { from: after + 1, upTo }, this.closed);
-    this.#older = new OlderEvents(read, options.clock);
-    this.#feed = new StoreFeed(options, this);
+    this.#missed = new MissedEvents({ ...options, history: this.#history, cache: this });
+    this.#evictor = new Evictor(options.eviction, {
+      source: options.source,
+      resource: options.call.resource,
+      state: () => this.#state,
+      catchUp: () => this.waitFresh().then(() => this.#revision),
+    });
+    this.#feed = new StoreFeed({ ...options, evictor: this.#evictor }, this);
     this.#feed.start();
   }
 
@@ -108,6 +124,24 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   get namespaceBytes(): ReadonlyMap<string, number> {
     return this.#state.namespaceBytes;
+  }
+
+  get detail(): Detail {
+    return this.#evictor.detail;
+  }
+
+  /** Reports whether the cache has neither subscribers nor waiting readers. */
+  get isUnwatched(): boolean {
+    return this.#subscribers.isEmpty && this.#waiters.length === 0;
+  }
+
+  /** Raises the detail to `objects`. Returns false if the cache no longer has them all. */
+  pin(): boolean {
+    return this.#evictor.pin();
+  }
+
+  summaryOf(object: CachedObject): CachedObject {
+    return this.#evictor.summaryOf(object);
   }
 
   async ready(): Promise<void> {
@@ -184,21 +218,13 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return eventsAfter(this.#history.log, { revision, term }, this.#options.clock);
   }
 
-  async storeHistory(
-    revision: number,
-    term?: Term,
-  ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
+  async storeHistory(revision: number, term?: Term, one?: Place): Promise<PastEvents> {
     if (revision < this.#historyStart) throw expired(HISTORY_CHANGED);
-    // The start of a full history moves on with every event, so the watcher would fall behind it again.
-    if (this.#history.isFull) throw expired(WATCH_EXPIRED);
-    const upTo = this.#history.start;
-    const events = await this.#older.between(revision, upTo).catch((error: unknown) => {
-      // Old revisions are never rewritten, so the usable history ends at the last unreadable one.
-      if (error instanceof TransformError || error instanceof UnreadableValue) return undefined;
+    const missed = await this.#missed.after(revision, term, one).catch((error: unknown) => {
       throw storeFailure(error, { verb: 'watch', resource: this.#options.call.resource, write: false });
     });
-    if (events === undefined) throw expired(WATCH_EXPIRED);
-    return { events: await eventsAfter(events, { revision, term }, this.#options.clock), upTo };
+    if (missed === undefined) throw expired(WATCH_EXPIRED);
+    return missed;
   }
 
   subscribe(
@@ -219,17 +245,19 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#progressTimer?.();
     this.#subscribers.clear();
     this.#history.restart(this.#revision);
-    this.#older.forget();
+    this.#missed.forget();
+    this.#evictor.close();
     for (const waiter of this.#waiters.splice(0)) waiter.done();
   }
 
   /** FeedTarget: the whole state as of a revision. */
   async refill({ entries, revision, isNewHistory }: Snapshot): Promise<void> {
     const isGap = this.#filled;
-    const { state, differences } = await this.#state.successor(entries, revision);
+    const { state, differences } = await this.#state.successor(entries, revision, { isNewHistory });
     this.#state = state;
+    this.#evictor.restart();
     state.indexes.maintain(this.#options.indexed ?? []);
-    this.#older.forget();
+    this.#missed.forget();
     // The changes in the gap are unknown: no watch may resume from before its end.
     this.#history.restart(revision);
     this.#filled = true;
@@ -247,7 +275,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
     for (const change of changes) {
       const unreadable = this.#state.unreadable.size;
       const event = this.#state.apply(change);
-      if (event !== undefined) events.push(event);
+      if (event !== undefined) {
+        events.push(event);
+        this.#evictor.apply(event);
+      }
       isGap ||= event === undefined ? change.entry !== undefined : this.#state.unreadable.size < unreadable;
     }
     this.#state.indexes.maintain(this.#options.indexed ?? []);

@@ -20,6 +20,7 @@ import type { Filter } from '../filters/exchange.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { PastArchive } from '../past/span.ts';
+import type { EvictionLimits } from '../registry/cache-pool.ts';
 import type { Features } from '../scheme/features.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { OtherStore } from '../store/other-stores.ts';
@@ -175,5 +176,6 @@ export interface ServerSettings {
   readonly worker?: WorkerRole | undefined;
   readonly tuning?: Tuning;
   readonly packing?: PackingLimits;
+  readonly eviction?: EvictionLimits;
   readonly logger: Logger;
 }

@@ -5,7 +5,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { PackingLimits } from '../cache/packer.ts';
 import { StoreMetrics, type StoreSize } from '../filters/store-metrics.ts';
-import { CachePool } from '../registry/cache-pool.ts';
+import { CachePool, type EvictionLimits } from '../registry/cache-pool.ts';
 import { Catalog } from '../registry/catalog.ts';
 import { StoreRegistry } from '../registry/store-registry.ts';
 import type { GrowthGuard } from '../registry/write-target.ts';
@@ -38,6 +38,8 @@ interface StorageParts {
   readonly growth: GrowthGuard;
   readonly limitBytes: number | undefined;
   readonly packing?: PackingLimits | undefined;
+  readonly eviction?: EvictionLimits | undefined;
+  readonly worker?: { readonly count: number } | undefined;
   readonly random: Random;
   readonly onError: (what: string, error: unknown) => void;
 }
@@ -66,6 +68,8 @@ export function buildStorage(parts: StorageParts): Storage {
     clock,
     random,
     packing,
+    eviction: parts.eviction,
+    processes: parts.worker?.count,
     limitBytes,
     onError,
     onUnreadable,

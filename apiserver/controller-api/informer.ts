@@ -28,7 +28,10 @@ export interface Informers {
   of<T extends Stored>(shape: Shape<T>): Informer<T> | undefined;
 }
 
-/** A read-only, continuously updated view of the objects of one kind. The objects are frozen. */
+/**
+ * A read-only, continuously updated view of the objects of one kind. The objects are frozen. Of Secrets, ConfigMaps and
+ * custom resources it has only the `summary` that their definition names; `Tools.live` returns the rest.
+ */
 export interface Informer<T extends Stored> {
   get(namespace: string, name: string): T | undefined;
   /** Returns the objects of one namespace or of all, ordered by namespace and name. */

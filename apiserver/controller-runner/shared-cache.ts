@@ -1,24 +1,9 @@
-import type { ResourceCache } from '../cache/types.ts';
-import type {
-  Change,
-  EncodedObject,
-  EncodedObjects,
-  Index,
-  Informer,
-  Informers,
-  Stored,
-} from '../controller-api/informer.ts';
+import type { Change, EncodedObject, Index, Informer, Informers, Stored } from '../controller-api/informer.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Shape } from '../scheme/shapes.ts';
+import { localObjects, type ObjectSource } from './local-objects.ts';
 import type { ResourceName } from './object-calls.ts';
-
-/** The objects of one resource: its watch cache, or a mirror of that in another process. */
-export interface ObjectSource
-  extends EncodedObjects,
-    Pick<ResourceCache, 'revision' | 'checkReadable' | 'waitFor' | 'waitFresh'> {
-  get(namespace: string, name: string): EncodedObject | undefined;
-}
 
 /** One kind as all controllers of a process see it: its objects, with indexes. Objects are frozen. */
 export class SharedCache<T extends Stored> implements Informer<T> {
@@ -170,5 +155,5 @@ export class SharedCaches implements Informers {
 export const localCaches = (registry: Registry, catalog: Catalog): SharedCaches =>
   new SharedCaches((group, version, kind) => {
     const resource = catalog.lookupKind(group, version, kind);
-    return resource && { resource, source: registry.cache(resource) };
+    return resource && { resource, source: localObjects(registry, resource) };
   });

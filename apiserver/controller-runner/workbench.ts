@@ -12,8 +12,9 @@ import type { ControllerServices } from './controller.ts';
 import type { EventRecorder } from './events.ts';
 import { API_SERVER } from './identities.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
+import type { ObjectSource } from './local-objects.ts';
 import type { ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
-import type { ObjectSource, SharedCache, SharedCaches } from './shared-cache.ts';
+import type { SharedCache, SharedCaches } from './shared-cache.ts';
 
 /** The services that a controller record runs with, in any process. */
 export interface RunnerServices extends Omit<ControllerServices, 'registry' | 'catalog'> {

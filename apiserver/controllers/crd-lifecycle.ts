@@ -102,7 +102,7 @@ export function crdLifecycle({
     if (stored === undefined) return 0;
     const served = catalog.lookup(stored.group, stored.version, stored.plural) ?? stored;
     const definition = served.builtIn ? stored : served;
-    const cache = registry.cache(definition);
+    const cache = registry.cache(definition, 'summaries');
     await cache.ready();
     await cache.waitFresh();
     let left = 0;

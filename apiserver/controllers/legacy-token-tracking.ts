@@ -1,4 +1,4 @@
-import { isAlreadyThere, unless } from '../controller-api/calls.ts';
+import { failureOf, isAlreadyThere, unless } from '../controller-api/calls.ts';
 import { builtIn, type ControllerServices } from '../controller-runner/controller.ts';
 
 const NAMESPACE = 'kube-system';
@@ -12,10 +12,7 @@ const NAME = 'kube-apiserver-legacy-service-account-token-tracking';
 export async function trackLegacyTokens({ catalog, registry, clock }: ControllerServices): Promise<void> {
   const configMaps = builtIn(catalog, '', 'v1', 'configmaps');
   if (configMaps === undefined) return;
-  const cache = registry.cache(configMaps);
-  // Any ConfigMap that cannot be decrypted stalls the cache, which must not keep the server from starting.
-  await cache.ready().catch(() => undefined);
-  if (cache.get(NAMESPACE, NAME) !== undefined) return;
+  if ((await failureOf(registry.get(configMaps, NAMESPACE, NAME))) === undefined) return;
   const object = {
     kind: 'ConfigMap',
     apiVersion: 'v1',

@@ -95,7 +95,7 @@ export function namespaceDeletion(
       // A failed conversion webhook stops the cache, but must hold only the namespaces that have such objects.
       if (definition.converter !== undefined && (await registry.isEmpty(definition, namespace)))
         return { resource, objects, error: undefined };
-      const cache = registry.cache(definition);
+      const cache = registry.cache(definition, 'summaries');
       await cache.ready();
       // Objects that were just created through another server must be visible.
       await cache.waitFresh();

@@ -108,7 +108,7 @@ async function begin(
     // The catalog follows the CRD with a delay.
     if (storageVersionOf(marked) !== definition.storageVersion) return tools.again(CONTROLLER_LIMITS.migrationRetryMs);
   }
-  const cache = registry.cache(definition);
+  const cache = registry.cache(definition, 'summaries');
   await cache.ready();
   await cache.waitFresh();
   await report(tools, migration, [running('')], String(cache.revision));
@@ -120,7 +120,7 @@ class Rejected extends Error {}
 /** Returns true after the last page. Errors: Rejected, and ApiError for a failure that may pass. */
 async function rewritePage({ registry }: Services, definition: ResourceDefinition, run: Run): Promise<boolean> {
   const { migration, cursor } = run;
-  const cache = registry.cache(definition);
+  const cache = registry.cache(definition, 'summaries');
   await cache.ready();
   await cache.waitFresh();
   const { objects, remaining } = cache.page('', cursor.start, CONTROLLER_LIMITS.migrationPage);

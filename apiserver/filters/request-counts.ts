@@ -42,8 +42,8 @@ export const requestCounts =
 function measured(reply: Reply & { type: 'chunks' }, over: CancelSignal, report: (sizeBytes: number) => void): Reply {
   let sizeBytes = 0;
   whenAborted(over, () => report(sizeBytes));
-  function* chunks(): Generator<readonly Buffer[]> {
-    for (const chunk of reply.chunks) {
+  async function* chunks(): AsyncGenerator<readonly Buffer[]> {
+    for await (const chunk of reply.chunks) {
       for (const { length } of chunk) sizeBytes += length;
       yield chunk;
     }

@@ -43,7 +43,7 @@ export async function chosenAt(
   return read(cache, selection, { ...place, undone }, clock);
 }
 
-const isOfOne = ({ name, namespace }: Selection): boolean => name !== undefined && namespace !== '';
+const isOfOne = ({ one }: Selection): boolean => one !== undefined;
 
 async function read(
   cache: ResourceCache,

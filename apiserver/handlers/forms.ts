@@ -1,5 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
 import type { CachedObject } from '../cache/types.ts';
+import { wholeBytes } from '../cache/whole-objects.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { bytesInVersion, isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
@@ -108,7 +109,8 @@ const partsOf = ({ before, bytes, start, end, after }: Item): Buffer[] => [befor
 function plainForm(definition: ResourceDefinition): ObjectForm {
   const apiVersion = apiVersionOf(definition);
   const isCached = isCachedVersion(definition);
-  const bytesOf = (object: CachedObject): Buffer => (isCached ? object.bytes : bytesInVersion(definition, object));
+  const bytesOf = (object: CachedObject): Buffer =>
+    isCached ? wholeBytes(object) : bytesInVersion(definition, object);
   const cachedSize = (object: CachedObject): number =>
     definition.builtIn ? OPEN.length + object.sizeBytes - object.bodyStart : object.sizeBytes;
   return {
@@ -162,7 +164,11 @@ function partialForm(definition: ResourceDefinition, metaVersion: string): Objec
 type Slice = Pick<Item, 'bytes' | 'start' | 'end'>;
 
 /** Returns an object's `"metadata":{…}`. */
-const storedMetadata = ({ bytes, bodyStart: start, metadataEnd: end }: CachedObject): Slice => ({ bytes, start, end });
+const storedMetadata = (object: CachedObject): Slice => ({
+  bytes: wholeBytes(object),
+  start: object.bodyStart,
+  end: object.metadataEnd,
+});
 
 /** Like `storedMetadata`, without the kind's internal annotations. */
 const cleanMetadata = (definition: ResourceDefinition, object: KubeObject): Slice =>

@@ -1,4 +1,5 @@
 import type { CachedObject } from '../cache/types.ts';
+import { wholeObject } from '../cache/whole-objects.ts';
 import { badRequest, notFound } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
 import type { View } from '../registry/subresource.ts';
@@ -45,7 +46,7 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   const { namespace, name } = placeOf(call);
   const wanted = revision(text(context.query, 'resourceVersion'));
   if (wanted === undefined) return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
-  const cache = deps.registry.cache(definition);
+  const cache = deps.registry.cache(definition, 'keys');
   try {
     await freshen(cache, wanted, deps.clock);
   } catch (error) {
@@ -59,5 +60,5 @@ async function read(call: ResourceCall): Promise<CachedObject> {
       : await staleObjects(call, select(definition, namespace, { labelSelector: '', fieldSelector: '' }));
   const object = stale === undefined ? cache.get(namespace, name) : stale.find((one) => one.name === name);
   if (object === undefined) throw notFound(groupResource(definition), name);
-  return object;
+  return wholeObject(object);
 }

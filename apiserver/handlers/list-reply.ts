@@ -1,10 +1,15 @@
+import type { CancelSignal } from '../../base/cancel.ts';
 import { Pacer } from '../../io/pacer.ts';
+import { CACHE_LIMITS } from '../cache/limits.ts';
+import { heldBy } from '../cache/summary.ts';
 import type { CachedObject } from '../cache/types.ts';
+import { fitsOneLoad, wholeBatches, wholeObjects } from '../cache/whole-objects.ts';
+import { requestTimedOut } from '../errors.ts';
 import { ENVELOPE_TAIL } from '../scheme/envelope.ts';
 import { documentReply, indented, type Layout, yamlItem, yamlOf } from './encode.ts';
 import { type FormServices, type Item, type ListMeta, type ObjectForm, textOfItem, wholeItem } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
-import { PROTOBUF, protobufItems, protobufListHead } from './protobuf.ts';
+import { PROTOBUF, protobufEncoder, protobufItems, protobufListHead } from './protobuf.ts';
 import { bytesReply, type Reply } from './reply.ts';
 
 /** The body of a list: `head`, the items with `separator` between them, and `tail`. */
@@ -21,6 +26,13 @@ interface ListLayout extends Layout {
   readonly services: FormServices;
   /** Whether the objects were read for this response, and are not those of a cache. */
   readonly ownsObjects?: boolean | undefined;
+  /** Aborted when the response is no longer wanted. */
+  readonly signal?: CancelSignal;
+}
+
+interface ListPlan extends ListLayout {
+  readonly pacer: Pacer;
+  readonly heldBytes: number;
 }
 
 const COMMA = Buffer.from(',');
@@ -33,9 +45,65 @@ export async function listReply(
   form: ObjectForm,
   meta: ListMeta,
   objects: readonly CachedObject[],
-  { services, ownsObjects = false, ...layout }: ListLayout,
+  layout: ListLayout,
 ): Promise<Reply> {
-  const pacer = new Pacer(services.clock);
+  const pacer = new Pacer(layout.services.clock);
+  const heldBytes = heldBytesOf(objects, layout);
+  const plan = { ...layout, pacer, heldBytes };
+  if (!objects.some(({ isSummary }) => isSummary)) return replyFromMemory(form, meta, objects, plan);
+  if (fitsOneLoad(objects)) return replyFromMemory(form, meta, await wholeObjects(objects, pacer), plan);
+  return replyFromStore(form, meta, objects, plan);
+}
+
+/**
+ * Returns a list whose objects are loaded as the client reads. It is never in memory as a whole, so it is neither
+ * indented nor recorded in the audit log. Protobuf begins with the size, for which they are loaded once before.
+ */
+async function replyFromStore(
+  form: ObjectForm,
+  meta: ListMeta,
+  objects: readonly CachedObject[],
+  { mediaType, schema, pacer, heldBytes, signal }: ListPlan,
+): Promise<Reply> {
+  const reply = { type: 'chunks', status: 200, headers: { 'content-type': mediaType }, heldBytes, pacer } as const;
+  if (mediaType !== PROTOBUF) {
+    const frame = { head: Buffer.from(form.listHead(meta)), separator: COMMA, tail: Buffer.from(form.listTail) };
+    return { ...reply, chunks: loadedChunks(objects, frame, { itemOf: form.item, pacer }), sizeBytes: undefined };
+  }
+  const encode = protobufEncoder(form, schema);
+  let itemsBytes = 0;
+  for await (const batch of wholeBatches(objects, pacer)) {
+    if (signal?.aborted) throw requestTimedOut();
+    await pacer.each(batch.objects, (object) => {
+      itemsBytes += encode(object).length;
+    });
+  }
+  const frame = { head: protobufListHead(form, meta, itemsBytes), separator: NOTHING, tail: ENVELOPE_TAIL };
+  const itemOf = (object: CachedObject): Item => wholeItem(Buffer.from(encode(object)));
+  const sizeBytes = frame.head.length + itemsBytes + frame.tail.length;
+  return { ...reply, chunks: loadedChunks(objects, frame, { itemOf, pacer }), sizeBytes };
+}
+
+async function* loadedChunks(
+  objects: readonly CachedObject[],
+  { head, separator, tail }: Pick<List, 'head' | 'separator' | 'tail'>,
+  { itemOf, pacer }: { readonly itemOf: (object: CachedObject) => Item; readonly pacer: Pacer },
+): AsyncGenerator<readonly Buffer[]> {
+  let before = head;
+  for await (const { objects: batch } of wholeBatches(objects, pacer)) {
+    const itemAt = (index: number): Item => itemOf(batch[index] as CachedObject);
+    yield* listChunks({ head: before, separator, tail: NOTHING, count: batch.length, itemAt }, pacer);
+    before = separator;
+  }
+  yield [tail];
+}
+
+async function replyFromMemory(
+  form: ObjectForm,
+  meta: ListMeta,
+  objects: readonly CachedObject[],
+  { services, pacer, heldBytes, ...layout }: ListPlan,
+): Promise<Reply> {
   const isNull = form.nullWhenEmpty === true && objects.length === 0;
   const made: Item[] = [];
   const list: List = {
@@ -53,7 +121,7 @@ export async function listReply(
     headers: { 'content-type': layout.mediaType },
     chunks: listChunks(sent, sizeBytes === undefined ? pacer : undefined),
     sizeBytes,
-    heldBytes: madeBytes + heldBytesOf(objects, { ownsObjects }),
+    heldBytes: madeBytes + heldBytes,
     pacer,
     document,
   });
@@ -82,13 +150,16 @@ export async function listReply(
 }
 
 /** Estimates the memory of a waiting list: its objects, and the queued chunks, which end with a whole item. */
-function heldBytesOf(objects: readonly CachedObject[], { ownsObjects }: { readonly ownsObjects: boolean }): number {
-  let [largestBytes, ownBytes] = [0, 0];
-  for (const { sizeBytes } of objects) {
-    largestBytes = Math.max(largestBytes, sizeBytes);
-    ownBytes += REFERENCE_BYTES + (ownsObjects ? sizeBytes : 0);
+function heldBytesOf(objects: readonly CachedObject[], { ownsObjects }: ListLayout): number {
+  let largestBytes = 0;
+  let ownBytes = 0;
+  let loadedBytes = 0;
+  for (const object of objects) {
+    largestBytes = Math.max(largestBytes, object.sizeBytes);
+    ownBytes += REFERENCE_BYTES + (ownsObjects ? heldBy(object) : 0);
+    if (object.isSummary) loadedBytes += object.sizeBytes;
   }
-  return ownBytes + 2 * HANDLER_LIMITS.chunkBytes + largestBytes;
+  return ownBytes + Math.min(loadedBytes, CACHE_LIMITS.loadBytes) + 2 * HANDLER_LIMITS.chunkBytes + largestBytes;
 }
 
 async function sizeOf({ head, separator, tail, count, itemAt, sizeAt }: List, pacer: Pacer): Promise<number> {

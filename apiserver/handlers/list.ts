@@ -2,9 +2,9 @@ import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import type { CachedObject, ResourceCache } from '../cache/types.ts';
 import { ApiError } from '../errors.ts';
-import type { ResourceDefinition } from '../registry/definition.ts';
 import { encodeContinue } from '../store/continue.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
+import { nextPageLimit } from '../store/pages.ts';
 import { INCONSISTENT_CONTINUE, tooLargeResourceVersion } from '../store/store-failure.ts';
 import { type Chosen, chosen, chosenAt, type PagePlace } from './chosen.ts';
 import { formFor, type ListMeta } from './forms.ts';
@@ -37,7 +37,12 @@ export async function list(call: ResourceCall): Promise<Reply> {
   const selection = selectionOf(call, options);
   const { objects, meta, ownsObjects } = await readPage(call, options, selection);
   const form = formFor(definition, output, includeObject, deps);
-  return listReply(form, meta, objects, { ...layoutOf(call, output), services: deps, ownsObjects });
+  return listReply(form, meta, objects, {
+    ...layoutOf(call, output),
+    services: deps,
+    ownsObjects,
+    signal: context.signal,
+  });
 }
 
 function isList({ definition }: ResourceCall): ApiError {
@@ -58,7 +63,7 @@ async function readFromSource(call: ResourceCall, options: ListOptions, selectio
   const source = listSource(options);
   switch (source.from) {
     case 'cache': {
-      const cache = call.deps.registry.cache(call.definition);
+      const cache = call.deps.registry.cache(call.definition, selection.detail);
       try {
         await freshen(cache, source.atLeast, call.deps.clock);
       } catch (error) {
@@ -139,19 +144,24 @@ function tokenAfter(last: CachedObject, { namespace }: Selection, revision: numb
   return encodeContinue({ start: `${Buffer.from(path).toString('latin1')}\0`, revision });
 }
 
-/** Returns a page from the store as of a revision (0 = now); with selectors it reads on until the page is full. */
+/**
+ * Returns a page from the store as of a revision (0 = now); with selectors it reads on until the page is full. Beyond a
+ * size, it keeps only the keys, and the response reads the objects again as it is sent.
+ */
 async function pageOfStore(
   call: ResourceCall,
   selection: Selection,
   { start, revision, limit }: PagePlace,
 ): Promise<Page> {
   const { definition, context, deps } = call;
-  if (start === '' && isOfOne(definition, selection)) return oneOfStore(call, selection, revision);
+  if (start === '' && selection.one !== undefined) return oneOfStore(call, selection, revision);
   const objects: CachedObject[] = [];
   let from = start;
   let asOf = revision;
   const pacer = new Pacer(deps.clock);
-  let readLimit = Math.min(limit || STORE_LIMITS.pageObjects, STORE_LIMITS.pageObjects);
+  const toKey = deps.registry.reads.keyReducer(definition);
+  let sizeBytes = 0;
+  let readLimit = Math.min(limit || STORE_LIMITS.firstPageObjects, STORE_LIMITS.firstPageObjects);
   for (;;) {
     const page = await deps.registry.reads
       .page(
@@ -165,7 +175,8 @@ async function pageOfStore(
     for (const [index, object] of page.objects.entries()) {
       if (pacer.isDue()) await pacer.pause();
       if (!selection.matches(object)) continue;
-      objects.push(object);
+      sizeBytes += object.sizeBytes;
+      objects.push(sizeBytes > STORE_LIMITS.pageBytes ? toKey(object, asOf) : object);
       const left = page.remaining + page.objects.length - index - 1;
       if (limit > 0 && objects.length === limit && left > 0) {
         return { objects, meta: listMeta(asOf, tokenAfter(object, selection, asOf), selection, left) };
@@ -173,13 +184,10 @@ async function pageOfStore(
     }
     if (page.next === undefined) return { objects, meta: { resourceVersion: String(asOf) } };
     from = page.next;
-    readLimit = Math.min(readLimit * 2, STORE_LIMITS.pageObjects);
+    readLimit = nextPageLimit(page.objects.map((object) => object.sizeBytes));
+    if (selection.everything && limit > 0) readLimit = Math.min(readLimit, limit - objects.length);
   }
 }
-
-/** Reports whether the selection can match only one object, whose key is known. */
-const isOfOne = ({ scope }: ResourceDefinition, { name, namespace }: Selection): boolean =>
-  name !== undefined && (namespace !== '' || scope === 'Cluster');
 
 /**
  * Reads the first object from the name on: so a list of one object costs no more than the object, however many there
@@ -199,7 +207,7 @@ async function oneOfStore(call: ResourceCall, selection: Selection, revision: nu
 async function explainFuture(call: ResourceCall, error: unknown, wanted: number): Promise<never> {
   const isFuture = error instanceof ApiError && error.details?.causes?.[0]?.reason === 'ResourceVersionTooLarge';
   if (!isFuture) throw error;
-  const cache = call.deps.registry.cache(call.definition);
+  const cache = call.deps.registry.cache(call.definition, 'keys');
   await cache.waitFresh();
   await rejectOtherGeneration(cache, wanted);
   throw tooLargeResourceVersion(wanted, cache.revision);

@@ -43,10 +43,15 @@ export function protobufListHead(form: ObjectForm, meta: ListMeta, itemsBytes: n
   return Buffer.concat([...envelopeHead(type, metadata.length + itemsBytes), metadata]);
 }
 
-/** Returns a function that encodes an object as an item of a list: a tag, a length and the message. */
-export function protobufItems(form: ObjectForm, schema: Schema, cache: FormCache): (object: CachedObject) => Buffer {
+/** Returns a function that encodes an object as an item of a list: a tag, a length and the message. It reuses its buffer. */
+export function protobufEncoder(form: ObjectForm, schema: Schema): (object: CachedObject) => Uint8Array {
   const transcodeItem = seriesTranscoder(schema, SECOND);
-  const encode = (object: CachedObject): Uint8Array => transcodeItem(form.object(object));
+  return (object) => transcodeItem(form.object(object));
+}
+
+/** Like `protobufEncoder`, for items that are cached. */
+export function protobufItems(form: ObjectForm, schema: Schema, cache: FormCache): (object: CachedObject) => Buffer {
+  const encode = protobufEncoder(form, schema);
   return (object) => cache.bytes(form.key, object, encode);
 }
 

@@ -40,7 +40,7 @@ export type Reply = {
       readonly status: number;
       readonly headers: Headers;
       /** The body in chunks, each a list of buffers. They are produced as the client reads. */
-      readonly chunks: Iterable<readonly Buffer[]>;
+      readonly chunks: Iterable<readonly Buffer[]> | AsyncIterable<readonly Buffer[]>;
       /** Undefined if it is known only at the end. */
       readonly sizeBytes: number | undefined;
       /** An estimate of the memory that the response occupies while its client does not read. */

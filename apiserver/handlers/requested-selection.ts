@@ -14,6 +14,7 @@ export function selectionOf(call: ResourceCall, options: Parameters<typeof selec
   return {
     ...selection,
     everything: false,
+    detail: 'summaries',
     shard: shard.text,
     matches: (object) => selection.matches(object) && shard.matches(object),
   };

@@ -1,9 +1,10 @@
 import { ownText } from '../../base/own-text.ts';
-import { fieldAttribute, labelAttribute, NAME, NAMESPACE, textAttribute } from '../cache/attributes.ts';
-import type { Attribute, CachedObject, Term } from '../cache/types.ts';
+import { labelAttribute, NAME, NAMESPACE } from '../cache/attributes.ts';
+import type { Place } from '../cache/store-source.ts';
+import type { CachedObject, Detail, Term } from '../cache/types.ts';
 import { badRequest } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
+import { attributeOf } from '../registry/field-attribute.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { matchesFields, parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { labelRequirements, parseLabelSelector } from '../selectors/label-selector.ts';
@@ -16,6 +17,10 @@ export interface Selection {
   readonly namespace: string;
   /** The one name that can match, when the field selector demands one. */
   readonly name: string | undefined;
+  /** The one object that can match, when its key is known. */
+  readonly one: Place | undefined;
+  /** What a cache must have of each object to match it. */
+  readonly detail: Detail;
   /** Whether there are no selectors, so that the whole namespace matches. */
   readonly everything: boolean;
   /** The selectors as the client wrote them, for messages. */
@@ -48,10 +53,13 @@ export function select(
   });
   const ofMeta = fields.filter(({ field }) => META_FIELDS.has(field));
   const ofObject = fields.filter(({ field }) => !META_FIELDS.has(field));
+  const one = name && (namespace !== '' || definition.scope === 'Cluster') ? { namespace, name } : undefined;
   return {
     apiVersion: apiVersionOf(definition),
     namespace,
     name: name === '' ? undefined : name,
+    one,
+    detail: one !== undefined && labels.everything && ofObject.length === 0 ? 'keys' : 'summaries',
     everything,
     label: options.labelSelector,
     field: options.fieldSelector,
@@ -88,16 +96,6 @@ function checkField(definition: ResourceDefinition, field: string): void {
       ? `field label not supported: ${field}`
       : `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`,
   );
-}
-
-/** Returns the attribute of a field that `checkField` accepts. */
-function attributeOf(definition: ResourceDefinition, field: string): Attribute {
-  if (field === NAME.id) return NAME;
-  if (field === NAMESPACE.id) return NAMESPACE;
-  if (definition.textFields?.includes(field) && isCachedVersion(definition)) return textAttribute(field);
-  const read = (object: CachedObject): string =>
-    definition.fieldSelectors[field]?.(objectInVersion(definition, object)) ?? '';
-  return fieldAttribute(`${apiVersionOf(definition)} ${field}`, read);
 }
 
 /** Returns the first few terms of a label selector that require one value. */

@@ -1,4 +1,5 @@
 import type { CachedObject } from '../cache/types.ts';
+import { wholeObjects } from '../cache/whole-objects.ts';
 import { ApiError } from '../errors.ts';
 import { list, readPage } from './list.ts';
 import { parseListOptions, type WatchStart } from './list-options.ts';
@@ -28,7 +29,7 @@ export async function pastState(
   const after = call.staleRevision;
   const objects = after === undefined ? undefined : await staleObjects(call, selection);
   if (after === undefined || objects === undefined) return undefined;
-  const events = objects.map((object) => stateLine(object, form));
+  const events = (await wholeObjects(objects)).map((object) => stateLine(object, form));
   if (endBookmark) events.push([bookmarkLine(form, after, { 'k8s.io/initial-events-end': 'true' })]);
   return { events, start: { initialState: false, endBookmark: false, atLeast: 0, after } };
 }

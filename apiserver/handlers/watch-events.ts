@@ -1,7 +1,5 @@
-import { Entry } from '../cache/entry.ts';
 import type { CachedObject, CacheEvent } from '../cache/types.ts';
 import type { JsonObject } from '../scheme/json.ts';
-import { replaceResourceVersion } from '../store/served-bytes.ts';
 import type { ObjectForm } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { Selection } from './selection.ts';
@@ -22,14 +20,14 @@ export interface Framing {
 
 type WatchType = 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
 
+/** An event as one watcher sees it. */
+type SeenEvent = Pick<CacheEvent, 'type' | 'object'>;
+
 /**
  * Returns the type of an event for a watcher with this selection: an object that starts to match is ADDED, one that
  * stops matching is DELETED.
  */
-export function visible(
-  event: CacheEvent,
-  selection: Selection,
-): { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: CachedObject } | undefined {
+export function visible(event: CacheEvent, selection: Selection): SeenEvent | undefined {
   if (selection.namespace !== '' && event.object.namespace !== selection.namespace) return undefined;
   if (selection.everything) return event;
   const before = event.previous !== undefined && selection.matches(event.previous);
@@ -49,24 +47,21 @@ const lastStates = new WeakMap<CacheEvent, CachedObject>();
 function lastMatching(event: CacheEvent): CachedObject {
   let state = lastStates.get(event);
   if (state === undefined) {
-    const previous = event.previous as CachedObject;
-    state = new Entry(previous, event.resourceVersion, replaceResourceVersion(previous.bytes, event.resourceVersion));
+    state = (event.previous as CachedObject).at(event.resourceVersion);
     lastStates.set(event, state);
   }
   return state;
 }
 
-const lines = new WeakMap<CacheEvent, Map<string, Buffer>>();
+const lines = new WeakMap<CacheEvent | CachedObject, Map<string, Buffer>>();
 
 /**
- * Returns the frame of one event for a watcher, encoded once for all watchers that see it alike. Undefined: the watcher
- * does not see the event.
+ * Returns the frame of one event, encoded once for all watchers that see it alike. It is kept as long as its `owner`,
+ * whose size a budget has counted: the event, or the loaded object if the event has only a summary.
  */
-export function eventLine(event: CacheEvent, selection: Selection, form: EventForm): Buffer | undefined {
-  const seen = visible(event, selection);
-  if (seen === undefined) return undefined;
-  let known = lines.get(event);
-  if (known === undefined) lines.set(event, (known = new Map()));
+export function eventLine(seen: SeenEvent, form: EventForm, owner: CacheEvent | CachedObject): Buffer {
+  let known = lines.get(owner);
+  if (known === undefined) lines.set(owner, (known = new Map()));
   const key = `${seen.type} ${form.key}`;
   let line = known.get(key);
   if (line === undefined) known.set(key, (line = joined(form.frame(seen.type, form.object(seen.object)))));
@@ -82,8 +77,8 @@ export interface Burst {
 const bursts = new WeakMap<readonly CacheEvent[], Map<string, Burst | undefined>>();
 
 /**
- * Encodes a batch of events, or returns undefined if it is too large to be copied for each watcher. `sight` is equal for
- * watchers with the same selection and form.
+ * Encodes a batch of events, or returns undefined if it is too large to be copied for each watcher, or needs the store.
+ * `sight` is equal for watchers with the same selection and form.
  */
 export function burstOf(
   events: readonly CacheEvent[],
@@ -101,14 +96,16 @@ export function burstOf(
 function makeBurst(events: readonly CacheEvent[], selection: Selection, form: EventForm): Burst | undefined {
   let sizeBytes = 0;
   for (const { object } of events)
-    if (selection.namespace === '' || object.namespace === selection.namespace) sizeBytes += object.sizeBytes;
+    if (!object.isSummary && (selection.namespace === '' || object.namespace === selection.namespace))
+      sizeBytes += object.sizeBytes;
   if (sizeBytes > HANDLER_LIMITS.maxBurstBytes) return undefined;
-  const seen: Buffer[] = [];
+  const frames: Buffer[] = [];
   for (const event of events) {
-    const line = eventLine(event, selection, form);
-    if (line !== undefined) seen.push(line);
+    const seen = visible(event, selection);
+    if (seen?.object.isSummary) return undefined;
+    if (seen !== undefined) frames.push(eventLine(seen, form, event));
   }
-  return { bytes: joined(seen), count: seen.length };
+  return { bytes: joined(frames), count: frames.length };
 }
 
 const joined = (parts: readonly Buffer[]): Buffer => (parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts));

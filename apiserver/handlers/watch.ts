@@ -37,8 +37,9 @@ export async function watch(call: ResourceCall): Promise<Reply> {
     ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, columns: null }, deps)
     : formFor(definition, output, includeObject, deps);
   const isBinary = output.mediaType === PROTOBUF;
+  const cache = deps.registry.cache(definition, selection.detail);
   // Wait for a future revision, and reject it if it does not arrive, before the stream begins.
-  if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast, clock);
+  if (typeof start.atLeast === 'number') await freshen(cache, start.atLeast, clock);
   const form = isBinary ? protobufEvents(objects, schemaOf(call, output), deps.formCache) : jsonEvents(objects);
   const past = start.initialState
     ? await pastState(call, selection, { form, endBookmark: start.endBookmark })
@@ -57,7 +58,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
       for (const parts of past?.events ?? []) sink.writeParts(parts);
       return new Watcher(
         {
-          cache: deps.registry.cache(definition),
+          cache,
           clock,
           random: deps.random,
           selection,

@@ -4,7 +4,8 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { sleep, untilAborted } from '../../io/timers.ts';
-import type { CacheEvent, ResourceCache } from '../cache/types.ts';
+import type { CachedObject, CacheEvent, ResourceCache } from '../cache/types.ts';
+import { wholeBatches } from '../cache/whole-objects.ts';
 import { ApiError, expired, internalError } from '../errors.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
 import { chosen } from './chosen.ts';
@@ -15,7 +16,7 @@ import type { WatchStart } from './list-options.ts';
 import { rejectOtherGeneration } from './other-generation.ts';
 import type { Sink } from './reply.ts';
 import { narrowestTerm, type Selection } from './selection.ts';
-import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine } from './watch-events.ts';
+import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine, visible } from './watch-events.ts';
 
 export interface WatcherOptions {
   readonly cache: ResourceCache;
@@ -55,8 +56,8 @@ export class Watcher {
   constructor(options: WatcherOptions, sink: Sink) {
     this.#options = options;
     this.#sink = sink;
-    const { apiVersion, namespace, label, field } = options.selection;
-    this.#sight = JSON.stringify([options.form.key, apiVersion, namespace, label, field]);
+    const { apiVersion, namespace, label, field, shard } = options.selection;
+    this.#sight = JSON.stringify([options.form.key, apiVersion, namespace, label, field, shard]);
   }
 
   /** Resolves when the watch is over. Errors are reported in the stream, because its headers have been sent. */
@@ -105,7 +106,7 @@ export class Watcher {
     const none = { objects: [], revision: cache.revision };
     const { objects, revision: at } = start.initialState ? await chosen(cache, selection, 0, clock) : none;
     this.#position = at;
-    await this.#writeAll(linesOf(objects, form), stop);
+    await this.#writeObjects(objects, (object) => stateLine(object, form), stop);
     this.#options.onSent(objects.length);
     if (start.endBookmark) await this.#write([bookmarkLine(form, at, INITIAL_EVENTS_END)], stop);
   }
@@ -114,7 +115,7 @@ export class Watcher {
   async #replayStoreHistory(stop: CancelSignal): Promise<void> {
     const { cache, start, selection, bookmarks, form } = this.#options;
     if (start.after === undefined || cache.since(start.after) !== undefined) return;
-    const { events, upTo } = await cache.storeHistory(start.after, narrowestTerm(selection));
+    const { events, upTo } = await cache.storeHistory(start.after, narrowestTerm(selection), selection.one);
     await this.#writeEvents(events, stop);
     this.#position = upTo;
     // Otherwise a client whose servers keep failing before their first bookmark needs more history each time.
@@ -235,21 +236,32 @@ export class Watcher {
 
   async #writeEvents(events: readonly CacheEvent[], stop: CancelSignal): Promise<void> {
     const { clock, selection, form, onSent } = this.#options;
-    const lines: (readonly Buffer[])[] = [];
+    const objects: CachedObject[] = [];
+    const encoders: ((whole: CachedObject) => Buffer)[] = [];
     await new Pacer(clock).each(events, (event) => {
-      const line = eventLine(event, selection, form);
-      if (line !== undefined) lines.push([line]);
+      const seen = visible(event, selection);
+      if (seen === undefined) return;
+      objects.push(seen.object);
+      encoders.push((object) => eventLine({ type: seen.type, object }, form, seen.object.isSummary ? object : event));
     });
-    onSent(lines.length);
-    await this.#writeAll(lines, stop);
+    onSent(objects.length);
+    await this.#writeObjects(objects, (object, index) => [encoders[index]?.(object) as Buffer], stop);
   }
 
-  async #writeAll(lines: Iterable<readonly Buffer[]>, stop: CancelSignal): Promise<void> {
+  /** Writes a line for each object. A batch from the store is written in one piece, so that all of it counts as unsent. */
+  async #writeObjects(objects: readonly CachedObject[], lineOf: LineOf, stop: CancelSignal): Promise<void> {
     const pacer = new Pacer(this.#options.clock);
-    for (const parts of coalesce(lines)) {
-      if (stop.aborted) return;
-      await this.#write(parts, stop);
-      if (pacer.isDue()) await pacer.pause();
+    let written = 0;
+    for await (const batch of wholeBatches(objects, pacer)) {
+      const loaded: Buffer[] = [];
+      for (const parts of coalesce(linesOf(batch.objects, written, lineOf))) {
+        if (stop.aborted) return;
+        if (batch.isLoaded) loaded.push(...parts);
+        else await this.#write(parts, stop);
+        if (pacer.isDue()) await pacer.pause();
+      }
+      if (batch.isLoaded) await this.#write(loaded, stop);
+      written += batch.objects.length;
     }
   }
 
@@ -268,8 +280,10 @@ export class Watcher {
   }
 }
 
-function* linesOf(objects: Iterable<Parameters<typeof stateLine>[0]>, form: EventForm): Generator<readonly Buffer[]> {
-  for (const object of objects) yield stateLine(object, form);
+type LineOf = (whole: CachedObject, index: number) => readonly Buffer[];
+
+function* linesOf(objects: readonly CachedObject[], first: number, lineOf: LineOf): Generator<readonly Buffer[]> {
+  for (const [index, object] of objects.entries()) yield lineOf(object, first + index);
 }
 
 const asStatus = (error: unknown): ApiError => (error instanceof ApiError ? error : internalError(messageOf(error)));

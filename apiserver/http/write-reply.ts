@@ -123,7 +123,7 @@ async function writeChunks(
   const zip = zipped ? createGzip(GZIP).on('data', (piece: Buffer) => response.write(piece)) : undefined;
   zip?.on('error', () => response.destroy());
   try {
-    for (const chunk of reply.chunks) {
+    for await (const chunk of reply.chunks) {
       if (zip === undefined) response.writeParts(chunk);
       else await new Promise((resolve) => zip.write(Buffer.concat(chunk), resolve));
       await response.drained();

@@ -1,22 +1,31 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { every } from '../../io/timers.ts';
 import { KINDS } from '../api/kinds.ts';
 import { textAttribute } from '../cache/attributes.ts';
 import { FreshRevision } from '../cache/fresh-revision.ts';
 import { HistoryBudget } from '../cache/history.ts';
+import { CACHE_LIMITS } from '../cache/limits.ts';
+import { Loader } from '../cache/loader.ts';
 import type { PackingLimits } from '../cache/packer.ts';
-import type { ResourceCache } from '../cache/types.ts';
+import type { StoreSource } from '../cache/store-source.ts';
+import type { SummarySource } from '../cache/summary.ts';
+import type { Attribute, Detail, ResourceCache } from '../cache/types.ts';
+import { ValueBudget } from '../cache/value-budget.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { GroupResource } from '../errors.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { groupBy } from '../scheme/lists.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import type { OtherStoreOf } from '../store/other-stores.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
+import { detailToOpen, provides } from './cache-detail.ts';
 import type { Catalog } from './catalog.ts';
 import type { ResourceDefinition } from './definition.ts';
+import { attributeOf } from './field-attribute.ts';
 import { groupResource } from './object-meta.ts';
 import { OwnWrites } from './own-writes.ts';
 import { servedBytes, storedApiVersion } from './stored-form.ts';
@@ -30,7 +39,14 @@ interface Pooled {
    * The schemas of a custom resource's versions. Objects and watchers that were created with other schemas lack fields.
    */
   readonly schemas: readonly Schema[];
+  /** The selectable fields, whose values its summaries have. */
+  readonly fieldIds: readonly string[];
+  /** Whether it was asked for since the last sweep. */
+  isUsed: boolean;
 }
+
+/** The limits that decide which objects are evicted. Tests and the simulator lower them. */
+export type EvictionLimits = Readonly<Record<'maxValuesBytes' | 'minEvictedBytes' | 'idleCacheMs', number>>;
 
 /** Returns a definition's cache key. All versions share a cache, unless another server converts between them. */
 const placeOf = ({ storagePath, converter, version }: ResourceDefinition): string =>
@@ -38,7 +54,8 @@ const placeOf = ({ storagePath, converter, version }: ResourceDefinition): strin
 
 /**
  * One cache per stored resource, started on first use. A resource whose shape changes gets a new cache, and a removed
- * resource's cache is closed.
+ * resource's cache is closed. A reader that needs more detail than the cache has starts another, which then takes all new
+ * readers.
  */
 export class CachePool {
   readonly #store: ObjectStore;
@@ -49,7 +66,11 @@ export class CachePool {
   readonly #histories: HistoryBudget;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
-  readonly #pooled = new Map<string, Pooled>();
+  readonly #eviction: EvictionLimits;
+  readonly #values: ValueBudget;
+  /** The caches of each resource, the most detailed first. */
+  readonly #pooled = new Map<string, readonly Pooled[]>();
+  #cancelSweep: (() => void) | undefined;
   readonly #otherStoreOf: OtherStoreOf | undefined;
   /** One read of a store's revision serves the waiting readers of all its resources. */
   readonly #fresh = new Map<ObjectStore, FreshRevision>();
@@ -62,7 +83,10 @@ export class CachePool {
     readonly catalog: Catalog;
     readonly clock: Clock;
     readonly packing?: PackingLimits | undefined;
-    /** The server's memory limit, of which the histories get a part. */
+    readonly eviction?: EvictionLimits | undefined;
+    /** The number of processes that divide the budgets. */
+    readonly processes?: number | undefined;
+    /** This process's part of the memory limit, of which the histories and the values each get a share. */
     readonly limitBytes?: number | undefined;
     readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;
@@ -75,6 +99,11 @@ export class CachePool {
     this.#random = options.random;
     this.#packing = options.packing;
     this.#histories = new HistoryBudget(options.clock, options.limitBytes);
+    const { eviction = CACHE_LIMITS, processes = 1, limitBytes = Number.POSITIVE_INFINITY } = options;
+    this.#eviction = eviction;
+    this.#values = new ValueBudget(
+      Math.min(eviction.maxValuesBytes / processes, CACHE_LIMITS.valuesShare * limitBytes),
+    );
     this.#onError = options.onError;
     this.#onUnreadable = options.onUnreadable;
     this.#otherStoreOf = options.otherStoreOf;
@@ -86,34 +115,27 @@ export class CachePool {
     return this.#otherStoreOf?.(resource) ?? this.#store;
   }
 
-  get(definition: ResourceDefinition): ResourceCache {
-    const pooled = this.#pooled.get(placeOf(definition));
-    if (pooled !== undefined) return pooled.cache;
-    // Only the catalog's definition of a built-in kind has the defaults of this server's release and settings.
-    const served = definition.builtIn ? this.inVersion(definition, apiVersionOf(definition)) : undefined;
-    const cached = this.cachedAs(served?.builtIn ? served : definition);
-    const writes = new OwnWrites(cached);
-    const cache = this.#open(cached, writes);
-    if (this.#closed) cache.close();
-    else
-      this.#pooled.set(placeOf(definition), {
-        cache,
-        writes,
-        cached,
-        schemas: customSchemas(this.#catalog.all()).get(placeOf(definition)) ?? [],
-      });
-    return cache;
+  /** See `Registry.cache`. */
+  get(definition: ResourceDefinition, detail: Detail = 'objects'): ResourceCache {
+    const pooled = this.#find(definition, detail) ?? this.#start(definition, detail);
+    pooled.isUsed = true;
+    return pooled.cache;
   }
 
-  /** The cache of a resource, if it has been started and holds a state of the store's current history. */
+  /** The cache of a resource, if one with summaries has been started and holds a state of the store's current history. */
   warm(definition: ResourceDefinition): ResourceCache | undefined {
-    const cache = this.#pooled.get(placeOf(definition))?.cache;
+    const cache = this.#find(definition, 'summaries')?.cache;
     return cache?.isSynchronized ? cache : undefined;
+  }
+
+  /** Returns a source for summaries that belong to no cache. */
+  loaderOf(definition: ResourceDefinition): SummarySource {
+    return new Loader(this.#sourceOf(this.cachedAs(definition)), groupResource(definition));
   }
 
   /** Records that `object` is about to be written as `stored`, if the resource's cache has been started. */
   expect(definition: ResourceDefinition, key: string, stored: Buffer, object: KubeObject): void {
-    const pooled = this.#pooled.get(placeOf(definition));
+    const pooled = this.#find(definition, 'summaries');
     if (pooled?.cached === definition) pooled.writes.expect(key, stored, object);
   }
 
@@ -130,28 +152,73 @@ export class CachePool {
 
   /** Returns the unreadable objects of all started caches, each once. */
   unreadable(): readonly (Unreadable & { readonly resource: GroupResource })[] {
-    const found = [...this.#pooled.values()].flatMap(({ cached, cache }) =>
-      cache.unreadable.map(
-        ({ key, reason, fault }) => [key, { key, reason, fault, resource: groupResource(cached) }] as const,
-      ),
-    );
+    const found = [...this.#pooled.values()]
+      .flat()
+      .flatMap(({ cached, cache }) =>
+        cache.unreadable.map(
+          ({ key, reason, fault }) => [key, { key, reason, fault, resource: groupResource(cached) }] as const,
+        ),
+      );
     return [...new Map(found).values()];
   }
 
   close(): void {
     this.#closed = true;
     this.#unsubscribe();
-    for (const { cache } of this.#pooled.values()) cache.close();
-    this.#pooled.clear();
+    this.#cancelSweep?.();
+    this.#drop(() => true);
   }
 
   #ofStoredVersions(): readonly Pooled[] {
-    return [...this.#pooled.values()].filter(
-      ({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion,
-    );
+    return [...this.#pooled.values()]
+      .flatMap((all) => all.find(({ cache }) => provides(cache, 'summaries')) ?? [])
+      .filter(({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion);
   }
 
-  #open(storage: ResourceDefinition, writes: OwnWrites): WatchCache {
+  /** A cache that is still being filled takes only the readers that no other can serve. */
+  #find(definition: ResourceDefinition, detail: Detail): Pooled | undefined {
+    const all = this.#pooled.get(placeOf(definition));
+    const first = all?.[0];
+    if (all === undefined || first === undefined) return undefined;
+    if (!provides(first.cache, detail)) return detail === 'objects' && first.cache.pin() ? first : undefined;
+    if (first.cache.isSynchronized) return first;
+    return all.find(({ cache }) => cache.isSynchronized && provides(cache, detail)) ?? first;
+  }
+
+  #start(definition: ResourceDefinition, wanted: Detail): Pooled {
+    // Only the catalog's definition of a built-in kind has the defaults of this server's release and settings.
+    const served = definition.builtIn ? this.inVersion(definition, apiVersionOf(definition)) : undefined;
+    const cached = this.cachedAs(served?.builtIn ? served : definition);
+    const place = placeOf(definition);
+    const versions = this.#catalog.all().filter((one) => one.stored && placeOf(one) === place);
+    const fields = selectableFields(versions);
+    const writes = new OwnWrites(cached);
+    const cache = this.#open(cached, { writes, fields, detail: detailToOpen(cached, wanted) });
+    const pooled = {
+      cache,
+      writes,
+      cached,
+      schemas: customSchemas(versions),
+      fieldIds: fields.map(({ id }) => id),
+      isUsed: true,
+    };
+    if (this.#closed) cache.close();
+    else {
+      this.#pooled.set(place, [pooled, ...(this.#pooled.get(place) ?? [])]);
+      if (cache.detail !== 'objects')
+        this.#cancelSweep ??= every(this.#clock, this.#eviction.idleCacheMs, () => this.#dropIdle());
+    }
+    return pooled;
+  }
+
+  #open(
+    storage: ResourceDefinition,
+    {
+      writes,
+      fields,
+      detail,
+    }: { readonly writes: OwnWrites; readonly fields: readonly Attribute[]; readonly detail: Detail },
+  ): WatchCache {
     const store = this.storeOf(storage);
     const fresh =
       this.#fresh.get(store) ??
@@ -159,23 +226,15 @@ export class CachePool {
         store.currentRevision({ resource: { group: '', resource: 'revisions' }, isShared: true }),
       );
     this.#fresh.set(store, fresh);
+    const { minEvictedBytes } = this.#eviction;
     return new WatchCache({
       packing: this.#packing,
+      eviction: { detail, fields, minEvictedBytes, budget: this.#values, rules: storage.summary ?? {} },
       histories: this.#histories,
       indexed: (storage.indexedFields ?? []).map(textAttribute),
       source: {
-        kv: store.kv,
-        prefix: resourcePrefix(store.prefix, storage),
-        placeOf: (path) => parseObjectPath(storage, path),
+        ...this.#sourceOf(storage),
         ownEntry: (key, place, value, revision) => writes.entryOf(key, place, value, revision),
-        toServed: (value, revision, key) => {
-          try {
-            return servedBytes(storage, store.reveal(groupResource(storage), key, value), revision);
-          } catch (error) {
-            if (error instanceof UnreadableValue) this.#onUnreadable?.(groupResource(storage));
-            throw error;
-          }
-        },
       },
       fresh,
       call: { resource: groupResource(storage) },
@@ -184,6 +243,23 @@ export class CachePool {
       random: this.#random,
       onError: this.#onError,
     });
+  }
+
+  #sourceOf(storage: ResourceDefinition): StoreSource {
+    const store = this.storeOf(storage);
+    return {
+      kv: store.kv,
+      prefix: resourcePrefix(store.prefix, storage),
+      placeOf: (path) => parseObjectPath(storage, path),
+      toServed: (value, revision, key) => {
+        try {
+          return servedBytes(storage, store.reveal(groupResource(storage), key, value), revision);
+        } catch (error) {
+          if (error instanceof UnreadableValue) this.#onUnreadable?.(groupResource(storage));
+          throw error;
+        }
+      },
+    };
   }
 
   /**
@@ -220,36 +296,48 @@ export class CachePool {
   #dropChanged(): void {
     // Computed resources are not stored: `pods` of metrics.k8s.io is unrelated to that of the core group.
     const stored = this.#catalog.all().filter((definition) => definition.stored);
+    const served = groupBy(stored, placeOf);
+    this.#drop((pooled, place) => !this.#hasShapeOf(pooled, served.get(place) ?? []));
+  }
+
+  #hasShapeOf({ cached, schemas, fieldIds }: Pooled, versions: readonly ResourceDefinition[]): boolean {
     // A CRD may add a version to a built-in kind, and then shares its storage path. The built-in kind keeps the cache.
-    const inOrder = [...stored.filter(({ builtIn }) => !builtIn), ...stored.filter(({ builtIn }) => builtIn)];
-    const served = new Map(inOrder.map((definition) => [placeOf(definition), definition]));
-    const current = customSchemas(stored);
-    for (const [path, { cache, cached, schemas }] of this.#pooled) {
-      const definition = served.get(path);
-      const now = definition === undefined ? undefined : this.cachedAs(definition);
-      const same =
-        now !== undefined &&
-        now.version === cached.version &&
-        now.converter === cached.converter &&
-        (now.builtIn || (now.schema === cached.schema && isSameList(schemas, current.get(path) ?? [])));
-      if (same) continue;
-      this.#pooled.delete(path);
-      cache.close();
+    const definition = versions.findLast(({ builtIn }) => builtIn) ?? versions.at(-1);
+    const now = definition && this.cachedAs(definition);
+    if (now === undefined || now.version !== cached.version || now.converter !== cached.converter) return false;
+    if (now.builtIn) return true;
+    const hasFields = selectableFields(versions).every(({ id }) => fieldIds.includes(id));
+    return hasFields && now.schema === cached.schema && isSameList(schemas, customSchemas(versions));
+  }
+
+  /** Unreadable objects keep their cache, through which they are reported. */
+  #dropIdle(): void {
+    this.#drop(
+      ({ cache, isUsed }) =>
+        !isUsed && cache.detail !== 'objects' && cache.isUnwatched && cache.unreadable.length === 0,
+    );
+    for (const pooled of [...this.#pooled.values()].flat()) pooled.isUsed = !pooled.cache.isUnwatched;
+  }
+
+  #drop(isDropped: (pooled: Pooled, place: string) => boolean): void {
+    for (const [place, all] of [...this.#pooled]) {
+      const kept = all.filter((pooled) => !isDropped(pooled, place));
+      if (kept.length === all.length) continue;
+      if (kept.length === 0) this.#pooled.delete(place);
+      else this.#pooled.set(place, kept);
+      for (const pooled of all) if (!kept.includes(pooled)) pooled.cache.close();
     }
   }
 }
 
-/** Returns the schemas of the custom resources, by the place of their caches. */
-function customSchemas(definitions: readonly ResourceDefinition[]): ReadonlyMap<string, readonly Schema[]> {
-  const schemas = new Map<string, Schema[]>();
-  // An object may be stored in any version, and is read with that one's schema.
-  for (const definition of definitions.filter(({ builtIn }) => !builtIn))
-    schemas.set(placeOf(definition), [
-      ...(schemas.get(placeOf(definition)) ?? definition.versionSchemas?.values() ?? []),
-      definition.schema,
-    ]);
-  return schemas;
+/** Returns the schemas of a custom resource. An object may be stored in any version, and is read with that one's. */
+function customSchemas(versions: readonly ResourceDefinition[]): readonly Schema[] {
+  const custom = versions.filter(({ builtIn }) => !builtIn);
+  return [...(custom[0]?.versionSchemas?.values() ?? []), ...custom.map(({ schema }) => schema)];
 }
+
+const selectableFields = (versions: readonly ResourceDefinition[]): readonly Attribute[] =>
+  versions.flatMap((version) => Object.keys(version.fieldSelectors).map((field) => attributeOf(version, field)));
 
 const isSameList = (a: readonly Schema[], b: readonly Schema[]): boolean =>
   a.length === b.length && a.every((schema) => b.includes(schema));

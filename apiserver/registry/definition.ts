@@ -1,3 +1,4 @@
+import type { SummaryRules } from '../cache/summarize.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Availability, Features } from '../scheme/features.ts';
@@ -204,6 +205,8 @@ export interface ResourceDefinition {
   readonly textFields?: readonly string[];
   /** The text fields that a large cache indexes in advance, because the first list would take seconds otherwise. */
   readonly indexedFields?: readonly string[];
+  /** Set for a kind that holds users' data. Controllers then see only summaries, as they do of custom resources. */
+  readonly summary?: SummaryRules;
   /** Returns the error for any other field, for kinds with their own message. */
   readonly unknownFieldSelector?: (field: string) => string;
   /** `metadata.namespace` is not a selectable field (some cluster-scoped kinds). */

@@ -1,6 +1,7 @@
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { Pacer } from '../../io/pacer.ts';
 import { Entry } from '../cache/entry.ts';
+import { Summary } from '../cache/summary.ts';
 import type { CachedObject, ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
@@ -58,7 +59,7 @@ export class ObjectReads {
       cache.checkReadable(place, name);
       const object = cache.get(place, name);
       if (object === undefined) throw notFound(groupResource(definition), name);
-      return object;
+      return object.isSummary ? await this.#getFromStore(definition, namespace, name, signal) : object;
     } finally {
       this.#underWay--;
     }
@@ -122,6 +123,16 @@ export class ObjectReads {
     const last = page.items.at(-1)?.key.slice(prefix.length);
     const next = page.more && last !== undefined ? `${last}\0` : undefined;
     return { objects, revision: page.revision, next, remaining: page.count - page.items.length };
+  }
+
+  /** Returns a function that reduces an object of a `page` at a revision to its key, from which it can be loaded again. */
+  keyReducer(definition: ResourceDefinition): (object: CachedObject, revision: number) => CachedObject {
+    const loader = this.#caches.loaderOf(definition);
+    return (object, revision) => {
+      const summary = new Summary(object, loader);
+      summary.lastRevision = revision;
+      return summary;
+    };
   }
 
   /** Reads the stored object at a key. */

@@ -1,5 +1,5 @@
 import type { ManagedKind } from '../apply/managed-kind.ts';
-import type { ResourceCache } from '../cache/types.ts';
+import type { Detail, ResourceCache } from '../cache/types.ts';
 import type { RequestContext } from '../request.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { LeaderFence } from '../store/leader-fence.ts';
@@ -71,8 +71,11 @@ export interface Registry {
     name: string,
     options?: DeleteOptions,
   ): Promise<{ readonly object: KubeObject; readonly gone: boolean; readonly removedAt?: string }>;
-  /** Returns the cache of a stored resource, started on first use. */
-  cache(definition: ResourceDefinition): ResourceCache;
+  /**
+   * Returns the cache of a stored resource, started on first use. With the default detail, `objects`, the process keeps
+   * the whole resource from then on. Any other cache is closed when it has had no subscriber and no caller for minutes.
+   */
+  cache(definition: ResourceDefinition, detail?: Detail): ResourceCache;
   /** Returns the field management rules for an apply, whose result goes to `update` with `isApplied`. */
   managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind;
 }

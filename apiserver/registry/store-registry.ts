@@ -1,5 +1,5 @@
 import type { ManagedKind } from '../apply/managed-kind.ts';
-import type { ResourceCache } from '../cache/types.ts';
+import type { Detail, ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { resourcePrefix } from '../store/keys.ts';
@@ -33,8 +33,8 @@ export class StoreRegistry implements Registry {
     this.#parts = { ...options, reads: this.reads, queue: new WriteQueue(options.clock) };
   }
 
-  cache(definition: ResourceDefinition): ResourceCache {
-    return this.#parts.caches.get(definition);
+  cache(definition: ResourceDefinition, detail?: Detail): ResourceCache {
+    return this.#parts.caches.get(definition, detail);
   }
 
   async get(definition: ResourceDefinition, namespace: string, name: string): Promise<KubeObject> {

@@ -1,4 +1,5 @@
 import type { CachedObject } from '../cache/types.ts';
+import { wholeBytes } from '../cache/whole-objects.ts';
 import { apiVersionOf, applySchemaDefaults } from '../scheme/decode.ts';
 import { applyDefaults, copyJson, dropNulls } from '../scheme/defaults.ts';
 import { repairEmbedded } from '../scheme/embedded.ts';
@@ -221,12 +222,12 @@ export const isCachedVersion = (definition: ResourceDefinition): boolean =>
 
 /** Returns the bytes of a cached object in `definition`'s version, computed once per object and version. */
 export function bytesInVersion(definition: ResourceDefinition, cached: CachedObject): Buffer {
-  if (isCachedVersion(definition)) return cached.bytes;
+  if (isCachedVersion(definition)) return wholeBytes(cached);
   const wanted = apiVersionOf(definition);
   let forms = converted.get(cached);
   if (forms === undefined) converted.set(cached, (forms = new Map()));
   let bytes = forms.get(wanted);
-  if (bytes === undefined) forms.set(wanted, (bytes = convertBytes(definition, cached.bytes, wanted)));
+  if (bytes === undefined) forms.set(wanted, (bytes = convertBytes(definition, wholeBytes(cached), wanted)));
   return bytes;
 }
 

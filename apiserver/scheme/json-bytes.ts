@@ -22,6 +22,18 @@ export function findProperty(bytes: Buffer, start: number, name: string): Span |
   return at < 0 ? undefined : { start: at, end: skipValue(bytes, at) };
 }
 
+/** Returns the values of the object that starts at `start`. Their names are byte strings, with escapes as written. */
+export function propertiesOf(bytes: Buffer, start: number): readonly (Span & { readonly name: string })[] {
+  const properties = [];
+  for (let position = start + 1; bytes[position] === QUOTE; ) {
+    const keyEnd = skipString(bytes, position);
+    const end = skipValue(bytes, keyEnd + 1);
+    properties.push({ name: bytes.toString('latin1', position + 1, keyEnd - 1), start: keyEnd + 1, end });
+    position = bytes[end] === COMMA ? end + 1 : end;
+  }
+  return properties;
+}
+
 /** Returns the string at a path of property names, or '' if there is none. */
 export function textAt(bytes: Buffer, path: readonly string[]): string {
   let at = 0;

@@ -29,5 +29,6 @@ export function parseObjectPath(stored: Stored, path: string): { readonly namesp
 }
 
 const ASCII = /^[\0-\x7f]*$/;
-const toKey = (text: string): string => (ASCII.test(text) ? text : byteString(utf8Bytes(text)));
+/** Returns text as a part of a key. */
+export const toKey = (text: string): string => (ASCII.test(text) ? text : byteString(utf8Bytes(text)));
 const fromKey = (key: string): string => (ASCII.test(key) ? key : utf8Text(bytesOf(key)));

@@ -12,8 +12,11 @@ export const STORE_LIMITS = {
   /** How often a server probes the quorum, and when it counts as lost. An election takes up to 2 s. */
   quorumProbeMs: 500,
   quorumLostMs: 3_000,
-  /** Objects fetched in one Range at most. Memory per page is bounded by it. */
+  /** A Range is limited by count, so the first is short, and later ones grow by this factor towards both limits. */
+  firstPageObjects: 32,
+  pageGrowth: 8,
   pageObjects: 1_000,
+  pageBytes: 4 * 1024 * 1024,
   /**
    * Objects with a time to live share one lease for this long, so that a flood of events is not a flood of leases.
    * Source: etcd3 lease manager.

@@ -220,7 +220,9 @@ export class ObjectStore {
       limit: options.limit ?? 0,
       revision: options.revision ?? 0,
     });
-    const response = await this.#guard('list', false, call, (o) => this.kv.range(request, o));
+    const response = await this.#guard('list', false, call, (o) =>
+      this.kv.range(request, { ...o, isPage: request.limit > 0 }),
+    );
     const transformer = this.#transformerOf(call.resource);
     const items = await eachWithConversions(response.kvs, (bytes) => {
       const { key, ...kv } = decodeKeyValue(bytes);

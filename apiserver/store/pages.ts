@@ -16,16 +16,29 @@ export async function* pagesUnder(
 ): AsyncGenerator<{ readonly values: readonly KeyValue[]; readonly revision: number }> {
   const rangeEnd = prefixEnd(prefix);
   let revision = wanted.revision ?? 0;
-  const read = (key: string): ReturnType<KvClient['range']> =>
-    kv.range(rangeOf({ limit: STORE_LIMITS.pageObjects, ...wanted, key, rangeEnd, revision }), call);
-  for (let reading: ReturnType<typeof read> | undefined = read(prefix); reading !== undefined; ) {
+  const maxObjects = wanted.limit ?? STORE_LIMITS.pageObjects;
+  const read = (key: string, fitting: number): ReturnType<KvClient['range']> => {
+    const limit = wanted.keysOnly ? maxObjects : Math.min(maxObjects, fitting);
+    return kv.range(rangeOf({ ...wanted, key, rangeEnd, revision, limit }), { ...call, isPage: true });
+  };
+  let reading: ReturnType<typeof read> | undefined = read(prefix, STORE_LIMITS.firstPageObjects);
+  while (reading !== undefined) {
     const page: Awaited<typeof reading> = await reading;
     if (revision === 0) revision = page.header?.revision ?? 0;
     const values = page.kvs.map((bytes) => decodeKeyValue(bytes));
     const last = values.at(-1);
+    const fitting = nextPageLimit(page.kvs.map(({ length }) => length));
     // The store reads the next page while the caller processes this one. A caller that stops does not see its failure.
-    reading = page.more && last !== undefined ? read(`${last.key}\0`) : undefined;
+    reading = page.more && last !== undefined ? read(`${last.key}\0`, fitting) : undefined;
     reading?.catch(() => undefined);
     yield { values, revision };
   }
+}
+
+/** Returns how many objects to read after a page whose objects had these sizes. */
+export function nextPageLimit(sizes: readonly number[]): number {
+  const { pageBytes, pageGrowth, pageObjects } = STORE_LIMITS;
+  const sizeBytes = sizes.reduce((sum, size) => sum + size, 0);
+  const fitting = Math.floor(sizes.length * Math.min(pageGrowth, pageBytes / sizeBytes));
+  return Math.max(1, Math.min(fitting, pageObjects));
 }

@@ -24,6 +24,7 @@ export class Informer {
   readonly #place: Place;
   readonly #mode: InformerMode;
   readonly #prng: Prng;
+  readonly #selector: Readonly<Record<string, string>>;
   #revision = 0;
   /** Whether the cache is filled and its revision has not been reported as expired. */
   #isFilled = false;
@@ -32,9 +33,11 @@ export class Informer {
   #expirations = 0;
   #watches = 0;
 
+  /** If `place` has a name, the cache has only that object. It is then not listed in pages. */
   constructor(api: KubeClient, place: Place, options: { readonly mode: InformerMode; readonly prng: Prng }) {
     this.#api = api;
-    this.#place = place;
+    this.#place = { ...place, name: '' };
+    this.#selector = place.name === '' ? {} : { fieldSelector: `metadata.name=${place.name}` };
     this.#mode = options.mode;
     this.#prng = options.prng;
   }
@@ -66,7 +69,11 @@ export class Informer {
     const list =
       this.#mode === 'paged'
         ? await this.#api.list(this.#place, PAGE_OBJECTS, { signal })
-        : await this.#api.page(this.#place, resourceVersion === '' ? {} : { resourceVersion }, { signal });
+        : await this.#api.page(
+            this.#place,
+            { ...this.#selector, ...(resourceVersion !== '' && { resourceVersion }) },
+            { signal },
+          );
     if (list.type === 'done') this.#fill(list.value.items.map(heldOf), list.value.resourceVersion);
     // The revision of the cache cannot be read: it was compacted, or the API server has not reached it within its
     // deadline.
@@ -107,7 +114,11 @@ export class Informer {
     const seconds = this.#prng.between(KUBE_LIMITS.minWatchSeconds, KUBE_LIMITS.maxWatchSeconds);
     return this.#api.watch(
       this.#place,
-      { query, seconds, onMessage: (message) => !signal.aborted && onMessage(message) },
+      {
+        query: { ...query, ...this.#selector },
+        seconds,
+        onMessage: (message) => !signal.aborted && onMessage(message),
+      },
       signal,
     );
   }

@@ -13,9 +13,12 @@ export interface InformersOptions {
   readonly writers?: number;
   /** The pause between a writer's writes. */
   readonly thinkMs?: number;
+  /** Whether the informers follow only one of the objects, as kubelets do. */
+  readonly byName?: boolean;
 }
 
 const OBJECTS = 8;
+const NAMED = 'watched-0';
 const MODES: readonly InformerMode[] = ['list', 'paged', 'stream'];
 /** Caches of each mode. */
 const INFORMERS_A_MODE = 2;
@@ -32,7 +35,7 @@ export class InformersWorkload implements ClusterWorkload {
   #unknown = 0;
 
   constructor(options: InformersOptions) {
-    this.#options = { namespace: 'chaos-informers', writers: 2, thinkMs: 25, ...options };
+    this.#options = { namespace: 'chaos-informers', writers: 2, thinkMs: 25, byName: false, ...options };
   }
 
   async run(cluster: ClusterUnderTest, until: AbortSignal): Promise<void> {
@@ -40,11 +43,13 @@ export class InformersWorkload implements ClusterWorkload {
     const isThere = await ensureNamespace(setup, this.#options.namespace, until);
     setup.close();
     if (!isThere) return;
-    this.#caches = MODES.flatMap((mode, m) =>
+    const { byName } = this.#options;
+    const place = this.#place(byName ? NAMED : '');
+    this.#caches = MODES.filter((mode) => !byName || mode !== 'paged').flatMap((mode, m) =>
       Array.from({ length: INFORMERS_A_MODE }, (_, i) => {
         const api = new KubeClient(cluster, m + i);
         const prng = new Prng(this.#options.seed + 1_000 * (m + 1) + i);
-        return { name: `${mode}-${i}`, api, informer: new Informer(api, this.#place(''), { mode, prng }) };
+        return { name: `${mode}-${i}`, api, informer: new Informer(api, place, { mode, prng }) };
       }),
     );
     const writers = Array.from({ length: this.#options.writers }, (_, writer) => this.#write(cluster, writer, until));
@@ -64,7 +69,10 @@ export class InformersWorkload implements ClusterWorkload {
     for (const { api: used } of this.#caches) this.#oddities.push(...used.oddities);
     for (const used of [api, ...this.#caches.map((cache) => cache.api)]) used.close();
     const records = this.#caches.map(({ name, informer }) => ({ name, steps: informer.steps }));
-    const trueState = list.type === 'done' && late.length === 0 ? list.value.items.map(heldOf) : undefined;
+    const trueState =
+      list.type === 'done' && late.length === 0
+        ? list.value.items.filter((one) => this.#isFollowed(one)).map(heldOf)
+        : undefined;
     const noList = list.type === 'done' ? [] : ['no list could be read at the end'];
     return [...late, ...noList, ...this.#oddities, ...checkInformers(records, this.#written, trueState)].slice(
       0,
@@ -102,7 +110,10 @@ export class InformersWorkload implements ClusterWorkload {
   /** Makes a successful write and returns its resourceVersion. */
   async #writeLast(api: KubeClient, deadlineMs: number): Promise<number | undefined> {
     for (let i = 0; api.time.nowMs() < deadlineMs; i++) {
-      const outcome = await this.#create(api, `last-${i}`, 'last');
+      const { byName } = this.#options;
+      const found = byName ? await api.get(this.#place(NAMED)) : undefined;
+      if (found?.type === 'done') await api.delete(this.#place(NAMED), found.value.resourceVersion);
+      const outcome = await this.#create(api, byName ? NAMED : `last-${i}`, 'last');
       if (outcome.type === 'done') return outcome.value.resourceVersion;
       await api.time.sleep(KUBE_LIMITS.retryPauseMs);
     }
@@ -115,7 +126,7 @@ export class InformersWorkload implements ClusterWorkload {
     const known = new Map<string, KubeObject>();
     for (let count = 0; !until.aborted; count++) {
       await api.time.sleep(prng.unit() * 2 * this.#options.thinkMs);
-      const name = `watched-${prng.between(0, OBJECTS - 1)}`;
+      const name = `watched-${prng.between(0, this.#options.byName ? 1 : OBJECTS - 1)}`;
       const outcome = await this.#change(api, { name, value: `${writer}.${count}`, known, prng });
       // After an unknown outcome the client reads the object before its next write.
       if (outcome.type === 'done' && outcome.value !== undefined) known.set(name, outcome.value);
@@ -154,7 +165,7 @@ export class InformersWorkload implements ClusterWorkload {
   }
 
   #noted(outcome: Outcome<KubeObject>): Outcome<KubeObject> {
-    if (outcome.type === 'done') this.#written.push(heldOf(outcome.value));
+    if (outcome.type === 'done' && this.#isFollowed(outcome.value)) this.#written.push(heldOf(outcome.value));
     return outcome;
   }
 
@@ -163,6 +174,10 @@ export class InformersWorkload implements ClusterWorkload {
     if (outcome.type === 'unknown') this.#unknown++;
     else this.#acknowledged++;
     return outcome;
+  }
+
+  #isFollowed({ name }: KubeObject): boolean {
+    return !this.#options.byName || name === NAMED;
   }
 
   #place(name: string): Place {

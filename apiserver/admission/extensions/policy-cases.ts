@@ -4,6 +4,7 @@ import type { MutatingAdmissionPolicyBinding } from '../../api/admissionregistra
 import type { ValidatingAdmissionPolicy } from '../../api/admissionregistration/validating-admission-policy.ts';
 import type { ValidatingAdmissionPolicyBinding } from '../../api/admissionregistration/validating-admission-policy-binding.ts';
 import { selects } from '../../api/meta/label-selector.ts';
+import { wholeObjects } from '../../cache/whole-objects.ts';
 import { DYN } from '../../cel/types.ts';
 import { type Value, valueFrom } from '../../cel/values.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
@@ -128,11 +129,12 @@ async function paramsOf(
   const namespace = isNamespaced ? named || requestNamespace(request) : '';
   if (isNamespaced && namespace === '')
     return 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources';
-  const cache = registry.cache(source);
+  const cache = registry.cache(source, 'summaries');
   await cache.ready();
-  const found = (name ? [cache.get(namespace, name)] : cache.list(namespace))
-    .flatMap((one) => (one === undefined ? [] : [objectInVersion(source, one)]))
-    .filter(({ metadata }) => selector === undefined || selects(selector, metadata?.labels ?? {}));
+  const selected = (name ? [cache.get(namespace, name)] : cache.list(namespace))
+    .filter((one) => one !== undefined)
+    .filter(({ labels }) => selector === undefined || selects(selector, labels));
+  const found = (await wholeObjects(selected, request.pacer)).map((one) => objectInVersion(source, one));
   if (found.length > 0 || parameterNotFoundAction !== 'Deny') return found;
   return 'no params found for policy binding with `Deny` parameterNotFoundAction';
 }

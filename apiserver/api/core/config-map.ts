@@ -38,6 +38,7 @@ export const configMaps = defineKind(configMap, {
   scope: 'Namespaced',
   metadataChecks: { onUpdate: ['create', 'update'] },
   undelete: { wave: 'data', isRoutine: ({ metadata }) => metadata.name === 'kube-root-ca.crt' },
+  definition: { summary: { keysOf: ['data', 'binaryData'], isWhole: isReadByControllers } },
   validate,
   validateUpdate: (next, old) => [...validateFrozen(next, old), ...validate(next)],
   columns: [
@@ -46,6 +47,14 @@ export const configMaps = defineKind(configMap, {
     ageColumn,
   ],
 });
+
+function isReadByControllers({ namespace, name }: { readonly namespace: string; readonly name: string }): boolean {
+  if (name === 'kube-root-ca.crt') return true;
+  return (
+    (namespace === 'kube-public' && name === 'cluster-info') ||
+    (namespace === 'kube-system' && name.startsWith('keelson-addon-'))
+  );
+}
 
 function validate({ data = {}, binaryData = {} }: ConfigMap): readonly FieldError[] {
   const errors: FieldError[] = [];

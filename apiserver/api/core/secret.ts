@@ -48,7 +48,15 @@ export const secrets = defineKind(secret, {
       metadata.labels?.['kubernetes.io/legacy-token-invalid-since'] !== undefined,
   },
   fieldSelectors: { type: ({ type = '' }) => type },
-  definition: { textFields: ['type'] },
+  definition: {
+    textFields: ['type'],
+    summary: {
+      fields: ['type'],
+      keysOf: ['data'],
+      annotations: [ACCOUNT_NAME],
+      isWhole: ({ namespace }, text) => namespace === 'kube-system' && text('type') === 'bootstrap.kubernetes.io/token',
+    },
+  },
   defaults: (object) => {
     mergeStringData(object);
     object.type ||= 'Opaque';

@@ -1,7 +1,9 @@
 import { KINDS } from '../../api/kinds.ts';
+import { summarize } from '../../cache/summarize.ts';
 import type { CachedObject, ResourceCache } from '../../cache/types.ts';
 import { failureOf } from '../../controller-api/calls.ts';
 import { noSuchPath } from '../../errors.ts';
+import { isSummarized } from '../../registry/cache-detail.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { parseObjectPath, resourcePrefix } from '../../store/keys.ts';
 import type { Unreadable } from '../../store/unreadable.ts';
@@ -38,18 +40,24 @@ export class Feeds {
     const { catalog, registry, clock } = this.#services;
     const definition = catalog.lookup(group, version, plural);
     if (definition === undefined) throw noSuchPath();
-    const cache = registry.cache(definition);
+    const cache = registry.cache(definition, isSummarized(definition) ? 'summaries' : 'objects');
     const outbox = this.#outbox;
-    const previewed = await this.#sendWhileFilling(feed, cache);
+    const previewed = await this.#sendWhileFilling(feed, cache, definition);
     if (this.#isClosed || cache.closed.aborted) throw noSuchPath();
     if (previewed !== cache.revision) {
       outbox.send({ type: 'reset', feed });
-      outbox.sendAll(initialState(feed, cache.listReadable()));
+      outbox.sendAll(initialState(feed, cache.listReadable(), definition));
     }
     let cancelRepeat: (() => void) | undefined;
     const sendState = (): void => {
       const unreadable = this.#unreadableOf(definition);
-      outbox.send({ type: 'state', feed, revision: cache.revision, unreadable });
+      outbox.send({
+        type: 'state',
+        feed,
+        revision: cache.revision,
+        unreadable,
+        isSummarized: isSummarized(definition),
+      });
       // The deletion of an unreadable object is neither an event nor a gap.
       cancelRepeat?.();
       if (unreadable.length > 0) cancelRepeat = clock.after(GUEST_LIMITS.unreadableMs, sendState);
@@ -57,7 +65,7 @@ export class Feeds {
     sendState();
     const stopChanges = cache.subscribe((events) => {
       for (const { type, object, resourceVersion: revision } of events)
-        outbox.send({ type: type === 'DELETED' ? 'delete' : 'put', feed, revision }, object.bytes);
+        outbox.send({ type: type === 'DELETED' ? 'delete' : 'put', feed, revision }, bodyOf(object, definition));
     });
     const stopGaps = cache.subscribe(() => undefined, sendState);
     const stop = (): void => {
@@ -89,11 +97,15 @@ export class Feeds {
    * Lets the guest decode the objects while the host reads them from the store, however long that takes. Returns
    * their revision if they were the whole state. Errors: those of `ready`, once no more objects arrive.
    */
-  async #sendWhileFilling(feed: number, cache: ResourceCache): Promise<number | undefined> {
+  async #sendWhileFilling(
+    feed: number,
+    cache: ResourceCache,
+    definition: ResourceDefinition,
+  ): Promise<number | undefined> {
     let pages = 0;
     const stop = cache.preview((objects) => {
       pages++;
-      this.#outbox.sendAll(initialState(feed, objects));
+      this.#outbox.sendAll(initialState(feed, objects, definition));
     });
     for (;;) {
       const before = pages;
@@ -123,10 +135,17 @@ export class Feeds {
   }
 }
 
-function* initialState(feed: number, objects: readonly CachedObject[]): Iterator<Outgoing> {
-  for (const { resourceVersion: revision, bytes } of objects)
-    yield { message: { type: 'put', feed, revision }, body: bytes };
+function* initialState(
+  feed: number,
+  objects: readonly CachedObject[],
+  definition: ResourceDefinition,
+): Iterator<Outgoing> {
+  for (const object of objects)
+    yield { message: { type: 'put', feed, revision: object.resourceVersion }, body: bodyOf(object, definition) };
 }
+
+const bodyOf = (object: CachedObject, definition: ResourceDefinition): Buffer =>
+  isSummarized(definition) ? summarize(object, definition.summary ?? {}) : object.bytes;
 
 function factsOf(definition: ResourceDefinition): KindFacts {
   const { group, version, kind, plural, schema, scope, stored, builtIn } = definition;

@@ -83,7 +83,7 @@ class Guest {
         return resource && { resource, source: this.#mirror(resource) };
       }),
       calls: remoteCalls(this.#call, ({ resource, namespace, name }) =>
-        this.#mirror(resource).get(namespace, name)?.object(),
+        this.#mirror(resource).editable(namespace, name),
       ),
       events: {
         record: (about, component, facts) => this.#send({ type: 'event', about: subjectOf(about), component, facts }),

@@ -7,8 +7,8 @@ import { objectPath } from '../../store/keys.ts';
 import { textWithoutManagers } from '../../store/served-bytes.ts';
 import { reinitializing } from '../../store/store-failure.ts';
 import { unreadableObject } from '../../store/unreadable.ts';
+import type { ObjectSource } from '../local-objects.ts';
 import type { ResourceName } from '../object-calls.ts';
-import type { ObjectSource } from '../shared-cache.ts';
 import { GUEST_LIMITS } from './limits.ts';
 import type { CallHost, FeedMessage, UnreadableObject } from './protocol.ts';
 import { shareValues } from './shared-values.ts';
@@ -33,6 +33,7 @@ export class Mirror implements ObjectSource {
   #latest: KubeObject | undefined;
   #unreadable: readonly UnreadableObject[] = [];
   #revision = 0;
+  #hasWholeObjects = false;
   #following: Promise<void> | undefined;
 
   constructor(options: MirrorOptions) {
@@ -59,6 +60,11 @@ export class Mirror implements ObjectSource {
 
   get(namespace: string, name: string): EncodedObject | undefined {
     return this.#objects.get(objectPath(namespace, name));
+  }
+
+  /** Returns an object from which an edit may be computed. An edit of a summary would remove what that omits. */
+  editable(namespace: string, name: string): KubeObject | undefined {
+    return this.#hasWholeObjects ? this.get(namespace, name)?.object() : undefined;
   }
 
   /** Also fails before the initial state is complete, so that no controller concludes that an object is absent. */
@@ -125,8 +131,10 @@ export class Mirror implements ObjectSource {
       this.#latest = undefined;
       return;
     }
-    if (message.type === 'state') this.#unreadable = message.unreadable;
-    else {
+    if (message.type === 'state') {
+      this.#unreadable = message.unreadable;
+      this.#hasWholeObjects = !message.isSummarized;
+    } else {
       const event = this.#apply(message.type, body);
       if (this.#revision === 0) return;
       this.#notify([event]);

@@ -67,9 +67,14 @@ export interface Exit {
 
 /** The messages that keep one mirror equal to its watch cache. */
 export type FeedMessage = { readonly feed: number } & (
-  | /** The body is the object as it is served. */ { readonly type: 'put' | 'delete'; readonly revision: number }
+  | /** The body is the served object or its summary. */ { readonly type: 'put' | 'delete'; readonly revision: number }
   /** Follows the initial objects, and each gap in the changes. */
-  | { readonly type: 'state'; readonly revision: number; readonly unreadable: readonly UnreadableObject[] }
+  | {
+      readonly type: 'state';
+      readonly revision: number;
+      readonly unreadable: readonly UnreadableObject[];
+      readonly isSummarized: boolean;
+    }
   /** Discards the objects of an initial state that was not completed. */
   | { readonly type: 'reset' }
   | { readonly type: 'closed' }

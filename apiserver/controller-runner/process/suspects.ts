@@ -3,6 +3,7 @@ import type { EventSubject } from '../../controller-api/record.ts';
 import { textKey } from '../../controller-api/watches.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { API_SERVER } from '../identities.ts';
+import { localObjects } from '../local-objects.ts';
 import type { ControllerFailures } from '../report.ts';
 import type { RecordServices } from '../runner.ts';
 import { GUEST_LIMITS } from './limits.ts';
@@ -80,7 +81,7 @@ export class Suspects {
     const { catalog, registry } = this.#services;
     const { namespace, name } = textKey(key);
     const definition = resource && catalog.lookup(resource.group, resource.version, resource.plural);
-    return definition && registry.cache(definition).get(namespace, name)?.object();
+    return definition && localObjects(registry, definition).get(namespace, name)?.object();
   }
 }
 

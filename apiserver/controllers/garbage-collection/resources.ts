@@ -185,7 +185,7 @@ export class FollowedResources {
     const before = this.#followed.get(path);
     if (definition === undefined) return before && this.#drop(path, before);
     if (before !== undefined && !before.cache.closed.aborted) return;
-    const cache = this.#services.registry.cache(definition);
+    const cache = this.#services.registry.cache(definition, 'summaries');
     await cache.ready();
     if (this.#closed || cache.closed.aborted) return;
     before?.stop();
@@ -210,7 +210,9 @@ export class FollowedResources {
     await new Pacer(this.#services.clock).each(now.listReadable(), (object) => {
       const { namespace, name } = object;
       // An object that changed in the meantime was reported by its event.
-      if (now.get(namespace, name) === object) this.#listener.observe(keyOf(definition, namespace, name), object);
+      const current = now.get(namespace, name);
+      if (current?.resourceVersion === object.resourceVersion)
+        this.#listener.observe(keyOf(definition, namespace, name), current);
     });
     for (const { namespace, name, bytes } of old?.listReadable() ?? []) {
       if (!isReadable(now, namespace, name)) continue;

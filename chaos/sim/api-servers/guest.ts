@@ -56,7 +56,7 @@ export class ApiServers implements Guest {
       ? [new AppsWorkload(seed, world.log)]
       : [
           new ObjectsWorkload({ seed, clients: 2, thinkMs: 200 }),
-          new InformersWorkload({ seed, writers: 2, thinkMs: 200 }),
+          new InformersWorkload({ seed, writers: 2, thinkMs: 200, byName: seed % 3 === 0 }),
           new NamespacesWorkload({ seed, clients: 1, thinkMs: 100 }),
           new LeaderElectionWorkload({ candidates: 3, thinkMs: 300 }),
         ];

@@ -27,6 +27,9 @@ type LogListener = (member: string, message: string, fields: object) => void;
  */
 const COMPACTION_MS = 15_000;
 
+/** Most objects that can be evicted are, and caches are dropped within a run. */
+const EVICTION = { maxValuesBytes: 4096, minEvictedBytes: 0, idleCacheMs: 2_000 };
+
 export interface SimApiServerOptions {
   readonly onLog: LogListener;
   /** Whether it runs the workload controllers, on a store whose writes time out while `isFaulty`. */
@@ -47,6 +50,7 @@ export function startApiServer(
   const core = buildServerCore({
     ...SETTINGS,
     ...(runsWorkloads && { controllers: ALL, extension: workloads({ controllers: ALL, simulatedNodes: NODES }) }),
+    eviction: EVICTION,
     clock: run.clock,
     random: prng,
     identity: member.name,

@@ -49,7 +49,10 @@ export class SimTransport implements Transport {
       const { reply, station } = found;
       if (reply === undefined) return { type: 'failed', wasSent: true, why: LOST };
       await this.#travel(station);
-      return { type: 'answer', status: reply.status, body: textOf(reply), headers: reply.headers };
+      // A list that the store fails to complete is cut off.
+      const body = await textOf(reply).catch(() => undefined);
+      if (body === undefined) return { type: 'failed', wasSent: true, why: LOST };
+      return { type: 'answer', status: reply.status, body, headers: reply.headers };
     });
   }
 
@@ -59,7 +62,7 @@ export class SimTransport implements Transport {
       const found = await this.#ask(call, gone);
       const reply = found?.reply;
       if (found === undefined || reply === undefined) return { type: 'failed', why: LOST };
-      if (reply.type !== 'stream') return { type: 'refused', status: reply.status, body: textOf(reply) };
+      if (reply.type !== 'stream') return { type: 'refused', status: reply.status, body: await textOf(reply) };
       const ended = reply.run(this.#sink(gone, onLine)).then((): StreamEnd => ({ type: 'ended' }));
       const died = found.server.run.died.then((): StreamEnd => ({ type: 'failed', why: LOST }));
       return Promise.race([ended, died]);
@@ -148,12 +151,15 @@ export const requestOf = (
 });
 
 /** Returns the body of a reply that is no stream. */
-export function textOf(reply: Reply): string {
+export async function textOf(reply: Reply): Promise<string> {
   switch (reply.type) {
     case 'bytes':
       return reply.body.toString('utf8');
-    case 'chunks':
-      return Buffer.concat([...reply.chunks].flat()).toString('utf8');
+    case 'chunks': {
+      const parts: Buffer[] = [];
+      for await (const chunk of reply.chunks) parts.push(...chunk);
+      return Buffer.concat(parts).toString('utf8');
+    }
     case 'stream':
     case 'tunnel':
       return '';

@@ -153,7 +153,7 @@ function startCore(
     };
     const request = { ...plain, headers, ...identify(access) };
     const reply = await (options.ownRoutes?.(request, undefined) ?? core.handle(request));
-    return { status: reply.status, text: textOf(reply) };
+    return { status: reply.status, text: await textOf(reply) };
   };
   const unlisten = site.listen(`${address}:${settings.port}`, {
     process,

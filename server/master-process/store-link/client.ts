@@ -13,7 +13,7 @@ import { CALLS, type Call, decodeError, FRAME } from './protocol.ts';
 export function connectStore(socket: Duplex): KvClient {
   const link = new Link(socket);
   return {
-    range: (request, options) => link.call(CALLS.range, request, options),
+    range: (request, options) => link.call(options?.isPage ? CALLS.page : CALLS.range, request, options),
     put: (request, options) => link.call(CALLS.put, request, options),
     deleteRange: (request, options) => link.call(CALLS.deleteRange, request, options),
     txn: (request, options) => link.call(CALLS.txn, request, options),

@@ -2,6 +2,8 @@
 export const LINK_LIMITS = {
   /** Frames are encoded and written in batches of about this size, one batch at a time. */
   batchBytes: 1024 * 1024,
+  /** A page of a Range ends with the value that reaches this size. */
+  pageBytes: 4 * 1024 * 1024,
   /** A watch stream pauses at this many bytes that its consumer has not taken. The member's hub then keeps its place. */
   watchWindowBytes: 1024 * 1024,
   /** Each end frees its short-lived buffers after this much traffic. */

@@ -1,8 +1,15 @@
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import { StoreError, type StoreErrorCode } from '../../../base/store-error.ts';
 import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
-import { ClusterService, KVService, LeaseService, MaintenanceService } from '../../../proto/gen/etcd.ts';
+import {
+  ClusterService,
+  KVService,
+  LeaseService,
+  MaintenanceService,
+  type RangeResponse,
+} from '../../../proto/gen/etcd.ts';
 import type { Method } from '../../../proto/method.ts';
+import { LINK_LIMITS } from './limits.ts';
 
 /** The types of frames. Each of `CALLS` has one more. */
 export const FRAME = {
@@ -67,7 +74,18 @@ export const CALLS = {
   status: define(MaintenanceService.Status, (kv, _, options) => kv.status(options)),
   hash: define(MaintenanceService.Hash, (kv, _, options) => kv.hash(options)),
   defragment: define(MaintenanceService.Defragment, (kv, _, options) => kv.defragment(options)),
+  page: define(KVService.Range, async (kv, request, options) => firstPage(await kv.range(request, options))),
 } as const;
+
+/** The member's response refers to its own values, which are copied only when it is encoded. */
+function firstPage(response: RangeResponse): RangeResponse {
+  let sizeBytes = 0;
+  for (const [index, { length }] of response.kvs.entries()) {
+    if (sizeBytes >= LINK_LIMITS.pageBytes) return { ...response, kvs: response.kvs.slice(0, index), more: true };
+    sizeBytes += length;
+  }
+  return response;
+}
 
 /** Encodes an error with all that a StoreError has. Any other error becomes INTERNAL. */
 export function encodeError(error: unknown): Uint8Array {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { it } from 'node:test';
 import fc from 'fast-check';
 import { KINDS } from '../../../apiserver/api/kinds.ts';
@@ -100,7 +101,7 @@ it('packing changes neither the bytes of a list nor its announced size', async (
     const form = formFor({ ...configMaps, builtIn }, output, 'None', services);
     const reply = await listReply(form, {}, entries, { ...output, pretty: false, schema: configMaps.schema, services });
     assert.ok(reply.type === 'chunks');
-    const body = Buffer.concat([...reply.chunks].flat());
+    const body = Buffer.concat((await Readable.from(reply.chunks).toArray()).flat());
     assert.equal(reply.sizeBytes, body.length);
     return body;
   };

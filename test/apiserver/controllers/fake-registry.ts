@@ -27,6 +27,7 @@ import { echoServices } from '../services.ts';
 /** A watch cache filled by hand. */
 export class FakeCache implements ResourceCache {
   readonly preview = () => () => undefined;
+  readonly summaryOf = (object: CachedObject) => object;
   readonly #objects = new Map<string, CachedObject>();
   readonly #listeners = new Set<(events: readonly CacheEvent[]) => void>();
   revision = 1;
@@ -108,6 +109,8 @@ export class FakeCache implements ResourceCache {
       isComplete: true,
       labels: {},
       isOwn: false,
+      isSummary: false,
+      at: () => cached,
       bodyStart: 0,
       metadataEnd: 0,
       object: () => object,

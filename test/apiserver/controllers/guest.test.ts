@@ -68,12 +68,21 @@ describe('controllers in a guest', () => {
   });
   after(() => server.close());
 
-  it('read kinds that they do not watch, without managedFields', async () => {
+  it('read kinds that they do not watch, without managedFields, and the values of ConfigMaps only on request', async () => {
     const { body } = await server.send('POST', MAPS, { metadata: { name: 'read' }, data: { text: 'größe ✓' } });
     const { managedFields, ...metadata } = body.metadata;
     assert.equal(managedFields.length, 1);
     await run.tools.fresh(configMap);
-    assert.deepEqual(run.tools.get(configMap, 'default', 'read'), { ...body, metadata });
+    assert.deepEqual(run.tools.get(configMap, 'default', 'read'), { ...body, metadata, data: { text: '' } });
+    assert.deepEqual((await run.tools.live(configMap, 'default', 'read'))?.data, body.data);
+  });
+
+  it('keep the values that a summary omits when they update an object', async () => {
+    const seen = run.tools.get(configMap, 'default', 'read') ?? assert.fail();
+    const { data } = await run.tools.update<ConfigMap>(configMap, seen, (draft) => {
+      draft.data = { ...draft.data, more: 'x' };
+    });
+    assert.deepEqual(data, { text: 'größe ✓', more: 'x' });
   });
 
   it('lose no update to a concurrent one, and keep the managers of other fields', async () => {
@@ -166,7 +175,7 @@ describe('controllers in a guest', () => {
   it('are started again after a crash, which is logged and counted', async () => {
     run.crash();
     const next = await eventually('the controller runs again', async () => runs[1], WAIT);
-    assert.equal(next.tools.get(configMap, 'default', 'count')?.data?.['n'], '6');
+    assert.deepEqual(next.tools.get(configMap, 'default', 'count')?.metadata.labels, { a: 'b' });
     assert.deepEqual(errors, ['the process of the controllers failed: crashed']);
     const scrape = async (): Promise<string | undefined> => {
       const { body } = await server.send('GET', '/metrics');

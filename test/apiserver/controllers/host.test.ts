@@ -33,7 +33,7 @@ function startHost(t: TestContext) {
   };
   const services = {
     clock,
-    catalog: { all: () => [], onChange: () => () => undefined, lookup: () => task.resource },
+    catalog: { all: () => [], onChange: () => () => undefined, lookup: () => ({ ...task.resource, builtIn: true }) },
     registry: { cache: () => ({ get: () => ({ object: () => state.pod }) }) },
     events: { record() {} },
   };

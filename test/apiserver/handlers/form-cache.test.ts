@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { KINDS } from '../../../apiserver/api/kinds.ts';
 import { FormCache } from '../../../apiserver/handlers/form-cache.ts';
@@ -54,7 +55,7 @@ test('a protobuf list has the same bytes with any budget, also if the cache expi
       const reply = await list({ mediaType: PROTOBUF });
       assert.ok(reply.type === 'chunks');
       await clock.advance(delayMs);
-      const body = Buffer.concat([...reply.chunks].flat());
+      const body = Buffer.concat((await Readable.from(reply.chunks).toArray()).flat());
       assert.equal(body.length, reply.sizeBytes);
       bodies.add(body.toString('latin1'));
     }

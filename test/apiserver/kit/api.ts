@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { Accounts } from '../../../apiserver/accounts/accounts.ts';
 import type { Admission } from '../../../apiserver/admission/plugin.ts';
@@ -143,12 +144,19 @@ export interface TestWatch {
   close(): void;
 }
 
+type CacheLimits = Pick<ConstructorParameters<typeof CachePool>[0], 'eviction' | 'limitBytes'>;
+
 /** Creates a registry over a store, with the test kinds. */
-export function makeRegistry(kv: KvClient, admission: Admission = noAdmission, transformerOf?: TransformerOf) {
+export function makeRegistry(
+  kv: KvClient,
+  admission: Admission = noAdmission,
+  transformerOf?: TransformerOf,
+  limits: CacheLimits = {},
+) {
   const catalog = new Catalog();
   catalog.replace([], [configMaps, namespaces, ...widgets]);
   const store = new ObjectStore(kv, { clock, ...(transformerOf === undefined ? {} : { transformerOf }) });
-  const caches = new CachePool({ store, catalog, clock, random, onError: () => undefined });
+  const caches = new CachePool({ ...limits, store, catalog, clock, random, onError: () => undefined });
   const registry = new StoreRegistry({ store, caches, admission, clock, random });
   return { catalog, store, caches, registry };
 }
@@ -157,13 +165,15 @@ export function makeRegistry(kv: KvClient, admission: Admission = noAdmission, t
 export async function startApi(
   kv: KvClient,
   options: {
+    readonly cacheLimits?: CacheLimits;
     readonly inFlight?: InFlight;
     readonly admission?: Admission;
     readonly transformerOf?: TransformerOf;
   } = {},
 ): Promise<TestApi> {
-  const { catalog, caches, registry } = makeRegistry(kv, options.admission, options.transformerOf);
+  const { catalog, caches, registry } = makeRegistry(kv, options.admission, options.transformerOf, options.cacheLimits);
   const stopping = new AbortController();
+  setMaxListeners(0, stopping.signal);
   const inFlight = options.inFlight ?? new InFlight();
   const metrics = new RequestMetrics(new MetricsRegistry(), {
     catalog,

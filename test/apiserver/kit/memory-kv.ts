@@ -273,6 +273,8 @@ class MemoryWatch implements WatchStream {
   #ready: WatchResponse[] = [];
   #wake: (() => void) | undefined;
   #ended = false;
+  /** A watch that has events to deliver ignores progress requests. */
+  #delayed = 0;
   #error: StoreError | undefined;
   #isStalled = false;
 
@@ -302,8 +304,12 @@ class MemoryWatch implements WatchStream {
       modRevision: change.revision,
     };
     const event: Event = { type: change.after === undefined ? 1 : 0, kv: encodeKeyValue(change.after ?? gone), prevKv };
-    if (this.#kv.eventDelayMs > 0) setTimeout(() => this.#push({ events: [event] }), this.#kv.eventDelayMs);
-    else this.#push({ events: [event] });
+    if (this.#kv.eventDelayMs === 0) return void this.#push({ events: [event] });
+    this.#delayed++;
+    setTimeout(() => {
+      this.#delayed--;
+      this.#push({ events: [event] });
+    }, this.#kv.eventDelayMs);
   }
 
   cancel(): void {
@@ -311,7 +317,7 @@ class MemoryWatch implements WatchStream {
   }
 
   requestProgress(): void {
-    this.#push({ watchId: -1 });
+    if (this.#delayed === 0) this.#push({ watchId: -1 });
   }
 
   async next(): Promise<readonly WatchResponse[] | undefined> {

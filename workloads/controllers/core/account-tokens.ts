@@ -35,7 +35,9 @@ export const accountTokensController = ({
       ),
     ],
     async reconcile({ namespace, name }, tools) {
-      const secret = tools.get(secretShape, namespace, name);
+      if (tools.get(secretShape, namespace, name)?.type !== TYPE) return;
+      // The cache has only a summary.
+      const secret = await tools.live(secretShape, namespace, name);
       if (secret === undefined || secret.type !== TYPE) return;
       // The ServiceAccount may be newer than the cache.
       const account = await tools.live(accountShape, namespace, accountOf(secret));
