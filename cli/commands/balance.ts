@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Command } from 'commander';
 import { logLevelOf } from '../../config/log-level.ts';
@@ -72,7 +73,7 @@ Examples:
     const read = (): Access => (flags.has('kubeconfig') ? accessOf(readKubeconfig(choice)) : {});
     let access = read();
     await assertCanListen([{ flag: 'listen', ...listen }]);
-    const servers = new Servers(urls);
+    const servers = new Servers(urls, { firstTurn: randomInt(2 ** 30) });
     const balancer = await startBalancer(servers, listen);
     const logger = createLogger({ level, format: 'json', outputs: ['stderr'] }, {});
     logger.info({ url: balancer.url }, 'balancing');

@@ -17,9 +17,11 @@ export interface Backend {
 /** The API servers of a balancer, and the order in which a new connection tries them. */
 export class Servers {
   #backends: readonly Backend[] = [];
-  #turn = 0;
+  #turn: number;
 
-  constructor(urls: readonly string[]) {
+  /** The balancers of a cluster need different values of `firstTurn`, or all kubelets would choose the same master. */
+  constructor(urls: readonly string[], { firstTurn = 0 } = {}) {
+    this.#turn = firstTurn;
     this.replace(urls);
   }
 
@@ -54,10 +56,12 @@ export class Servers {
   candidates(): readonly Backend[] {
     const { id } = this.generation;
     const backends = this.#backends.filter(({ generation }) => generation.id === id);
-    const first = this.#turn++ % Math.max(1, backends.length);
-    return [...backends.slice(first), ...backends.slice(0, first)].sort(
-      (a, b) => Number(b.isReady) - Number(a.isReady) || a.sockets.size - b.sockets.size,
-    );
+    const turn = this.#turn++;
+    return [true, false].flatMap((isReady) => {
+      const alike = backends.filter((backend) => backend.isReady === isReady);
+      const first = turn % Math.max(1, alike.length);
+      return [...alike.slice(first), ...alike.slice(0, first)].sort((a, b) => a.sockets.size - b.sockets.size);
+    });
   }
 }
 

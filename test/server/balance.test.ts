@@ -97,6 +97,15 @@ it('uses only ready servers while there are any', async (t) => {
   assert.match(await ask(), /^[ab]$/);
 });
 
+it('spreads the kubelets of many nodes evenly over the masters that are left', () => {
+  const chosen = Array.from({ length: 6 }, (_, firstTurn) => {
+    const servers = new Servers(['https://a', 'https://b', 'https://c'], { firstTurn });
+    for (const url of ['https://b', 'https://c']) servers.setReady(url, true);
+    return servers.candidates()[0]?.host;
+  });
+  assert.equal(chosen.join(''), 'bcbcbc');
+});
+
 it('learns servers from the EndpointSlice', async (t) => {
   const other = await backend(t, 'other');
   const slice = { ports: [{ port: Number(new URL(other).port) }], endpoints: [{ addresses: [HOST, 'not an IP'] }] };
