@@ -3,9 +3,10 @@ import type { UsageReport } from '../../base/usage-report.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { UserInfo } from '../request.ts';
+import { Arrivals } from './arrivals.ts';
 import { BodyBudget } from './body-budget.ts';
 import { Flow, RecentTime } from './flow.ts';
-import { ACCOUNT_LIMITS, SCHEDULER_LIMITS, SHORTAGE_LIMITS } from './limits.ts';
+import { ACCOUNT_LIMITS, SHORTAGE_LIMITS } from './limits.ts';
 import { accountName, callerResource } from './parties.ts';
 import { Scheduler } from './scheduler.ts';
 import type { StoredBytes } from './stored-bytes.ts';
@@ -60,6 +61,7 @@ export class Account {
 /** The accounts of one API server. An account exists while it has requests, and for up to two periods afterwards. */
 export class Accounts {
   readonly scheduler: Scheduler;
+  readonly arrivals: Arrivals;
   /** The clock for code that serves requests: its long loops and its waits continue in their request's time slices. */
   readonly clock: Clock;
   readonly users = new UsageTable();
@@ -72,7 +74,6 @@ export class Accounts {
   readonly #callers = new UsageTable();
   #callersSinceMs: number;
   readonly #accounts = new Map<string, Account>();
-  readonly #strangers = { small: new Flow(), large: new Flow() };
   #shedMs = Number.NEGATIVE_INFINITY;
   readonly #workers: number;
   #elsewhere: ReadonlyMap<string, AccountUse> = new Map();
@@ -92,6 +93,7 @@ export class Accounts {
     const { limitBytes = Number.POSITIVE_INFINITY, busyMs = () => 0, workers = 1 } = host;
     this.#workers = workers;
     this.scheduler = new Scheduler(clock);
+    this.arrivals = new Arrivals(clock);
     this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.scheduler.running };
     this.maxHeldBytes = Math.min(ACCOUNT_LIMITS.maxHeldBytes, ACCOUNT_LIMITS.heldShare * limitBytes);
     this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes) / workers;
@@ -117,11 +119,6 @@ export class Accounts {
   noteCaller({ name, groups }: UserInfo, definition: ResourceDefinition): void {
     const user = groups.includes('system:nodes') ? 'system:nodes' : name;
     this.#callers.row(`${callerResource(definition)} ${user}`).current.requests++;
-  }
-
-  /** Returns the flow for input of a connection that has had no request yet. */
-  strangerFlow(sizeBytes: number): Flow {
-    return sizeBytes <= SCHEDULER_LIMITS.smallInputBytes ? this.#strangers.small : this.#strangers.large;
   }
 
   /** Ends the oldest watches of each account that holds more than `maxBytes`. They could otherwise last for an hour. */

@@ -17,6 +17,7 @@ const VERBS_OF_ONE_OBJECT: ReadonlySet<string> = new Set(['get', 'create', 'upda
 /** The cost of one request, from its authentication until `close`. It is charged to an account and to its rows. */
 export class RequestCharge extends ScheduledJob {
   readonly account: Account;
+  readonly isHeartbeat: boolean;
   readonly #accounts: Accounts;
   readonly #rows: Row[] = [];
   #heldBytes = 0;
@@ -29,6 +30,7 @@ export class RequestCharge extends ScheduledJob {
     const account = accounts.accountOf(user);
     super(accounts.scheduler, account.flow(queue));
     this.account = account;
+    this.isHeartbeat = queue === 'heartbeats';
     this.#accounts = accounts;
     this.joinsBatches =
       definition !== undefined && VERBS_OF_ONE_OBJECT.has(verb) && (isAdministrator(user) || isController(user));

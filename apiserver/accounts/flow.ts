@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Job } from '../../io/interfaces.ts';
 import { SCHEDULER_LIMITS } from './limits.ts';
 
@@ -15,6 +16,14 @@ export class RecentTime {
   }
 }
 
+/**
+ * The lanes of a flow take turns. `reads` has reads of one object or of a small document. `shared` has work whose result
+ * and memory many requests share, such as building OpenAPI documents. Other jobs are `ordinary`.
+ */
+export type Lane = 'ordinary' | 'reads' | 'shared';
+
+const TURNS = ['costly', 'ordinary', 'reads', 'shared'] as const;
+
 /** One queue for the thread, and the time that it has used. */
 export class Flow {
   readonly time = new RecentTime();
@@ -27,9 +36,15 @@ export class Flow {
   immediateSinceMs = 0;
   /** The size of the headers that wait in it. */
   waitingBytes = 0;
-  readonly #cheap = new Waiters();
-  readonly #costly = new Waiters();
-  #prefersCostly = false;
+  /** The number of jobs that wait in it. */
+  waiting = 0;
+  readonly #lanes: { [lane in (typeof TURNS)[number]]: Waiters | undefined } = {
+    costly: undefined,
+    ordinary: undefined,
+    reads: undefined,
+    shared: undefined,
+  };
+  #turn = 0;
   #batchSize = 1;
   #costFactor = 1;
 
@@ -38,7 +53,7 @@ export class Flow {
   }
 
   get isWaiting(): boolean {
-    return this.#cheap.size + this.#costly.size > 0;
+    return this.waiting > 0;
   }
 
   charge(costMs: number, nowMs: number): void {
@@ -58,20 +73,32 @@ export class Flow {
 
   /** Queues a job that has used `usedMs` so far. */
   add(waiter: Waiter, usedMs: number): void {
-    (usedMs < SCHEDULER_LIMITS.costlyMs ? this.#cheap : this.#costly).add(waiter);
+    const { lane } = waiter.job;
+    const isCostly = usedMs >= SCHEDULER_LIMITS.costlyMs && lane !== 'shared';
+    (this.#lanes[isCostly ? 'costly' : lane] ??= new Waiters()).add(waiter);
+    this.waiting++;
   }
 
-  /**
-   * Starts the next job, or a batch of jobs, and returns them. A costly job holds large decoded objects, so only a few
-   * of those are under way at a time.
-   */
+  /** Starts the next job, or a batch of jobs, and returns them. One must be waiting. */
   startNext(): readonly ChargedJob[] {
-    this.#prefersCostly = !this.#prefersCostly || this.#costly.size >= SCHEDULER_LIMITS.maxCostly;
-    if (this.#cheap.size === 0 || (this.#prefersCostly && this.#costly.size > 0)) return [this.#costly.start()];
-    const jobs = [this.#cheap.start()];
-    while (jobs[0]?.joinsBatches && jobs.length < this.#batchSize && this.#cheap.first?.job.joinsBatches)
-      jobs.push(this.#cheap.start());
+    const lane = this.#nextLane();
+    const jobs = [lane.start()];
+    const mayBatch = lane !== this.#lanes.costly && jobs[0]?.joinsBatches;
+    while (mayBatch && jobs.length < this.#batchSize && lane.first?.job.joinsBatches) jobs.push(lane.start());
+    this.waiting -= jobs.length;
     return jobs;
+  }
+
+  /** A costly job holds large decoded objects, so ordinary ones wait while a few of those are under way. */
+  #nextLane(): Waiters {
+    assert(this.isWaiting, 'only a flow with waiting jobs gets a slice');
+    const isFull = (this.#lanes.costly?.size ?? 0) >= SCHEDULER_LIMITS.maxCostly;
+    for (;;) {
+      const name = TURNS[this.#turn] ?? 'costly';
+      this.#turn = (this.#turn + 1) % TURNS.length;
+      const lane = this.#lanes[name];
+      if (lane?.first !== undefined && !(isFull && name === 'ordinary')) return lane;
+    }
   }
 
   /** Batches grow while their jobs are cheap. */
@@ -84,6 +111,7 @@ export class Flow {
 /** A job that pays for its slices. */
 export interface ChargedJob extends Job {
   readonly flow: Flow;
+  readonly lane: Lane;
   /**
    * Whether it may share a slice with its neighbours in the queue. Their steps then alternate, which keeps the code in
    * the processor's caches and saves a third of a write's time. One slow step can run for each of them in a row, so

@@ -12,19 +12,19 @@ export class Inlet extends ScheduledJob {
   #hasUser = false;
 
   constructor(accounts: Accounts) {
-    super(accounts.scheduler, accounts.strangerFlow(0));
+    super(accounts.scheduler, accounts.arrivals.inputFlow(0));
     this.#accounts = accounts;
   }
 
   /** Resolves when input of this size may be processed. */
   admit(sizeBytes: number): Promise<void> {
-    if (!this.#hasUser) this.flow = this.#accounts.strangerFlow(sizeBytes);
+    if (!this.#hasUser) this.flow = this.#accounts.arrivals.inputFlow(sizeBytes);
     return this.nextSlice();
   }
 
   /** Like `admit`, for headers that have been read already. Returns false if too many large ones are waiting. */
   async admitHead(sizeBytes: number): Promise<boolean> {
-    const flow = this.#hasUser ? this.flow : this.#accounts.strangerFlow(sizeBytes);
+    const flow = this.#hasUser ? this.flow : this.#accounts.arrivals.inputFlow(sizeBytes);
     if (sizeBytes > SCHEDULER_LIMITS.smallInputBytes && flow.waitingBytes > this.#accounts.maxBodyBytes) return false;
     flow.waitingBytes += sizeBytes;
     await this.admit(sizeBytes);

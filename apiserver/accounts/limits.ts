@@ -40,6 +40,16 @@ export const SCHEDULER_LIMITS = {
   smallInputBytes: 4 * KIB,
 } as const;
 
+/** Limits while many clients connect at once. */
+export const ARRIVAL_LIMITS = {
+  /** Handshakes pause while the first input of more connections waits. */
+  maxUnread: 32,
+  /** A burst lasts this long after many handshakes have waited. */
+  burstMs: 1_000,
+  /** A node's further requests wait in its own queue, where they delay no other node. */
+  maxRequests: 128,
+} as const;
+
 /** Limits on the memory of one account. */
 export const ACCOUNT_LIMITS = {
   /** Requests and watches of an account may hold this part of the server's memory limit, and at most `maxHeldBytes`. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../../io/interfaces.ts';
-import type { ChargedJob, Flow } from './flow.ts';
+import type { ChargedJob, Flow, Lane } from './flow.ts';
 import { SCHEDULER_LIMITS } from './limits.ts';
 
 const NONE: readonly ChargedJob[] = [];
@@ -7,6 +7,7 @@ const NONE: readonly ChargedJob[] = [];
 /** A piece of work whose time slices are charged to a flow. */
 export class ScheduledJob implements ChargedJob {
   flow: Flow;
+  lane: Lane = 'ordinary';
   costMs = 0;
   joinsBatches = false;
   readonly #scheduler: Scheduler;
@@ -47,6 +48,8 @@ export class Scheduler {
   readonly #active = new Set<Flow>();
   readonly #flushes: (() => void)[] = [];
   #lastFlow: Flow | undefined;
+  /** Whether the job of that flow's slice belongs to another flow. */
+  #isLent = false;
   /** The jobs of the slice in progress. Several form a batch. */
   #running: readonly ChargedJob[] = NONE;
   #startedMs = 0;
@@ -77,15 +80,15 @@ export class Scheduler {
     return running.includes(job) && this.#clock.nowMs() - this.#startedMs < SCHEDULER_LIMITS.longestRoundMs;
   }
 
-  /** Resolves at the start of the job's next slice. */
-  wait(job: ScheduledJob): Promise<void> {
+  /** Resolves at the start of the job's next slice. If it waits in another flow than its own, both pay for the slice. */
+  wait(job: ScheduledJob, flow: Flow = job.flow): Promise<void> {
     if (this.#clock.afterMicrotasks === undefined) return Promise.resolve();
     return new Promise((resolve) => {
       const unchargedMs = this.#running.includes(job)
         ? (this.#clock.nowMs() - this.#startedMs) / this.#running.length
         : 0;
-      if (!job.flow.isWaiting) this.#waiting.push(job.flow);
-      job.flow.add({ job, resolve, next: undefined }, job.costMs + unchargedMs);
+      if (!flow.isWaiting) this.#waiting.push(flow);
+      flow.add({ job, resolve, next: undefined }, job.costMs + unchargedMs);
       this.#wake();
     });
   }
@@ -142,8 +145,8 @@ export class Scheduler {
     if (flow.active > 1 || this.#waiting.length > SCHEDULER_LIMITS.crowdingRequests) return false;
     const nowMs = this.#clock.nowMs();
     for (const other of this.#active) {
-      const isHeavy = other.time.rank > flow.time.rank && other.time.at(nowMs) >= SCHEDULER_LIMITS.heavyMs;
-      if (isHeavy && other.active >= SCHEDULER_LIMITS.crowdingRequests) return true;
+      if (other.active < SCHEDULER_LIMITS.crowdingRequests) continue;
+      if (other.time.rank > flow.time.rank && other.time.at(nowMs) >= SCHEDULER_LIMITS.heavyMs) return true;
     }
     return false;
   }
@@ -188,6 +191,7 @@ export class Scheduler {
     this.#running = flow.startNext();
     if (!flow.isWaiting) this.#waiting.splice(this.#waiting.indexOf(flow), 1);
     this.#lastFlow = flow;
+    this.#isLent = this.running?.flow !== flow;
     this.#startedMs = nowMs;
     this.#wake();
   }
@@ -201,6 +205,7 @@ export class Scheduler {
     this.#running = NONE;
     this.#leftMs -= elapsedMs;
     for (const job of jobs) job.charge(costMs / jobs.length, nowMs);
+    if (this.#isLent) this.#lastFlow?.charge(costMs, nowMs);
     flow.adaptBatch(costMs / jobs.length);
     if (costMs < SCHEDULER_LIMITS.longSliceMs) return;
     flow.longTime.add(costMs, nowMs);

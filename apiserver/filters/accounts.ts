@@ -3,6 +3,7 @@ import { sizeText } from '../../base/size-text.ts';
 import { USAGE_PATH } from '../../base/usage-report.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { RequestCharge } from '../accounts/charge.ts';
+import type { Lane } from '../accounts/flow.ts';
 import { isObjectHeartbeat } from '../accounts/heartbeats.ts';
 import { ACCOUNT_LIMITS } from '../accounts/limits.ts';
 import { accountName, isAdministrator, isComponent } from '../accounts/parties.ts';
@@ -59,7 +60,7 @@ export const chargedRequests =
     }
     charge.hold(sizeBytes);
     const sinceMs = accounts.clock.nowMs();
-    await charge.nextSlice();
+    await accounts.scheduler.wait(charge, accounts.arrivals.firstFlow(charge.flow, exchange));
     if (request.signal.aborted || accounts.clock.nowMs() - sinceMs > ACCOUNT_LIMITS.maxWaitMs)
       throw tooMany('too many requests of this user are waiting');
     return next(exchange);
@@ -73,9 +74,15 @@ function openCharge(accounts: Accounts, exchange: Exchange, { isHeartbeat }: { r
     definition: 'definition' in route ? route.definition : undefined,
     verb: exchange.isLongRunning ? '' : exchange.info.verb,
   });
+  charge.lane = laneOf(exchange);
   request.inlet?.assign(charge);
   exchange.charge = charge;
   return charge;
+}
+
+function laneOf({ route, info }: Exchange): Lane {
+  if (route.type === 'document') return info.path.startsWith('/openapi/') ? 'shared' : 'reads';
+  return route.type === 'objects' && route.verb === 'get' ? 'reads' : 'ordinary';
 }
 
 const HEALTH = /^\/(?:healthz|livez|readyz)(?:\/|$)/;

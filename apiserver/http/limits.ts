@@ -37,6 +37,10 @@ export const HTTP_LIMITS = {
   tlsHandshakeTimeoutMs: 10_000,
   /** How long a connection may wait for its handshake to begin. Source: apiserver ReadHeaderTimeout. */
   handshakeWaitMs: 32_000,
+  /** The longest pause of handshakes in favor of earlier connections. */
+  handshakePauseMs: 100,
+  /** A waiting connection is read up to this size, which exceeds the usual ClientHello, in order to notice its end. */
+  readHelloBytes: 4 * 1024,
   /** Connections that wait for their handshake. A further one displaces the oldest. */
   maxWaitingHandshakes: 10_000,
   /** The idle time before TCP keepalive probes. */

@@ -103,7 +103,7 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
     options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols, worker });
   secure?.prependListener('secureConnection', (socket) => options.guarded?.add(socket));
   secure?.on('secureConnection', () => options.accounts?.scheduler.expectRequest());
-  const server: Server = secure === undefined ? http1 : frontOf(secure, options.clock);
+  const server: Server = secure === undefined ? http1 : frontOf(secure, options);
   server.on('connection', (socket: Socket) => {
     socket.setKeepAlive(true, HTTP_LIMITS.tcpKeepAliveMs);
     socket.setNoDelay(true);
@@ -189,8 +189,8 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
 }
 
 /** Returns the server that listens for a TLS server, and passes connections on at a pace that leaves time for requests. */
-function frontOf(secure: TlsServer, clock: Clock): Server {
-  const queue = new HandshakeQueue(clock, (socket) => secure.emit('connection', socket));
+function frontOf(secure: TlsServer, { clock, accounts }: ServeOptions): Server {
+  const queue = new HandshakeQueue(clock, (socket) => secure.emit('connection', socket), accounts?.arrivals);
   return createServer((socket) => queue.add(socket)).on('close', () => secure.emit('close'));
 }
 

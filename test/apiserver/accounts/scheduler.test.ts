@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as loopTurn } from 'node:timers/promises';
-import { Flow } from '../../../apiserver/accounts/flow.ts';
+import { Arrivals } from '../../../apiserver/accounts/arrivals.ts';
+import { Flow, type Lane } from '../../../apiserver/accounts/flow.ts';
 import { SCHEDULER_LIMITS } from '../../../apiserver/accounts/limits.ts';
 import { ScheduledJob, Scheduler } from '../../../apiserver/accounts/scheduler.ts';
 import { Prng } from '../../../base/prng.ts';
@@ -246,4 +247,45 @@ it('a user gets at most half of the thread without time slices, and others are n
   assert.equal(one.runNow(write), true);
   thread.nowMs += 2 * SCHEDULER_LIMITS.immediateMs;
   assert.equal(many.runNow(write), true);
+});
+
+for (const [long, small] of [
+  ['shared', 'reads'],
+  ['shared', 'ordinary'],
+  ['ordinary', 'reads'],
+] as const)
+  it(`a small job in the lane ${small} passes any number of its user's long ${long} jobs`, async () => {
+    for (const count of [1, 4, 5, 50]) {
+      const thread = new Thread();
+      const flow = new Flow();
+      const serve = async (lane: Lane, slices: number, costMs: number): Promise<number> => {
+        const job = Object.assign(new ScheduledJob(thread.scheduler, flow), { lane });
+        const sinceMs = thread.busyMs;
+        for (let i = 0; i < slices; i++) await job.nextSlice().then(() => thread.work(costMs));
+        return thread.busyMs - sinceMs;
+      };
+      const load = times(count, () => serve(long, 20, 5));
+      while (thread.busyMs < 60) await loopTurn();
+      const [waitMs] = await thread.run(Promise.all([serve(small, 2, 0), ...load]));
+      assert.ok(waitMs <= 20, `${waitMs} ms beside ${count}`);
+    }
+  });
+
+it('nodes that arrive at once renew their Leases first, and each list ends before the next begins', async () => {
+  const thread = new Thread();
+  const arrivals = new Arrivals(thread.clock);
+  const slices: string[] = [];
+  const serve = async (verb: string, node: number): Promise<void> => {
+    const job = new ScheduledJob(thread.scheduler, new Flow());
+    const first = arrivals.firstFlow(job.flow, { info: { verb }, user: { groups: ['system:nodes'] } });
+    for (const flow of [first, job.flow]) {
+      await thread.scheduler.wait(job, flow);
+      thread.work(verb === 'list' ? 1 : 0.25);
+      // The shared queue has used no time yet when the first list waits in it.
+      if (node > 1) slices.push(verb === 'list' ? `list ${node}` : verb);
+    }
+  };
+  arrivals.noteBurst();
+  await thread.run(Promise.all(times(200, (node) => [serve('list', node), serve('update', node)]).flat()));
+  assert.deepEqual(slices, [...times(396, () => 'update'), ...times(396, (i) => `list ${2 + (i >> 1)}`)]);
 });

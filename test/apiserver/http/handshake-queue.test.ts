@@ -22,10 +22,15 @@ function newQueue() {
     },
   };
   const begun: string[] = [];
-  const queue = new HandshakeQueue(clock, (socket) => {
-    nowMs++;
-    begun.push(String(socket.read()));
-  });
+  const pace = { isBehind: false, noteBurst: () => undefined };
+  const queue = new HandshakeQueue(
+    clock,
+    (socket) => {
+      nowMs++;
+      begun.push(String(socket.read()));
+    },
+    pace,
+  );
   const connect = (greeting?: string, remoteAddress = '127.0.0.1'): PassThrough => {
     const socket = Object.assign(new PassThrough(), { remoteAddress });
     queue.add(socket as unknown as Socket);
@@ -37,7 +42,7 @@ function newQueue() {
     turns.shift()?.();
     await settled();
   };
-  return { begun, deadlines, connect, turn };
+  return { begun, deadlines, connect, turn, pace };
 }
 
 describe('the queue of TLS handshakes', () => {
@@ -53,6 +58,28 @@ describe('the queue of TLS handshakes', () => {
     const oldest = greetings.splice(-HTTP_LIMITS.orderedHandshakes).reverse();
     assert.deepEqual(begun, [...greetings.toSpliced(5, 0, 'health check'), ...oldest]);
     assert.equal(deadlines.size, 0);
+  });
+
+  it('begins none for a client that has greeted and given up', async () => {
+    const { begun, connect, turn } = newQueue();
+    const gone = connect('gone');
+    const slow = connect('hel');
+    await settled();
+    gone.end();
+    slow.write('lo');
+    await turn();
+    assert.deepEqual([begun, gone.destroyed], [['hello'], true]);
+  });
+
+  it('pauses a burst while earlier connections wait for their first request', async () => {
+    const { begun, connect, turn, pace } = newQueue();
+    for (let i = 0; i < 100; i++) connect('hello');
+    pace.isBehind = true;
+    for (let i = 0; i < 3; i++) await turn();
+    assert.equal(begun.length, 5);
+    pace.isBehind = false;
+    await turn();
+    assert.equal(begun.length, 10);
   });
 
   it('lets addresses take turns', async () => {

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { type Announcement, parseAnnouncement, READINESS_STREAM } from '../../../base/readiness-stream.ts';
+import type { Access } from '../../../kube-client/access.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
+import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -39,4 +43,33 @@ test('without the store, the etcd checks fail unless they are excluded, and the 
   assert.match(body, /^kubernetes_healthcheck\{name="etcd",type="livez"\} 0$/m);
   assert.match(body, /^kubernetes_healthcheck\{name="ping",type="readyz"\} 1$/m);
   assert.match(body, /^kubernetes_healthchecks_total\{name="etcd",status="error",type="livez"\} 2$/m);
+});
+
+test('a stream announces changes, needs no seat, names servers only to who may read them, and ends with the server', async (t) => {
+  const store = new MemoryKv();
+  const own = await startWholeServer({ kv: store, anonymous: true, maxReads: 1, maxWrites: 0 });
+  t.after(() => own.close());
+  const slice = { metadata: { name: 'kubernetes' }, addressType: 'IPv4', endpoints: [{ addresses: ['192.0.2.1'] }] };
+  await own.send('POST', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', slice);
+  const follow = (access: Access) => {
+    const heard: (Announcement | undefined)[] = [];
+    const onLine = (line: string): void => void heard.push(parseAnnouncement(line));
+    const ended = sendOnce(access, { url: `${own.url}/readyz`, accept: READINESS_STREAM, timeoutMs: 120_000, onLine });
+    return { heard, ended };
+  };
+  const streams = [follow(own.tls), follow({ ca: own.tls.ca }), follow({ ca: own.tls.ca })];
+  const until = (what: string, holds: () => unknown) =>
+    eventually(what, () => holds() || undefined, { timeoutMs: 60_000 });
+  const allHave = (status: number): boolean => streams.every(({ heard }) => heard.at(-1)?.status === status);
+  await until('the servers', () => allHave(200) && streams[0]?.heard.at(-1)?.slice);
+  store.down = true;
+  await until('the failure', () => allHave(500));
+  store.down = false;
+  assert.match(streams[1]?.heard.at(-1)?.text ?? '', /^\[-\]etcd failed: reason withheld$/m);
+  assert.deepEqual(
+    streams.map(({ heard }) => heard.some((each) => each?.slice)),
+    [true, false, false],
+  );
+  await own.close();
+  for (const { ended } of streams) assert.equal((await ended).status, 200);
 });
