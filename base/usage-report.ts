@@ -54,6 +54,8 @@ export type UsageReport = {
   readonly windowSeconds: number;
   /** Time in which the thread was busy within the window, including work that no request caused; for workers, their mean. */
   readonly busySeconds: number;
+  /** The same for the busiest of several processes. */
+  readonly busiestSeconds?: number;
   readonly shortages: readonly Shortage[];
   readonly users: readonly UsageRow[];
   readonly namespaces: readonly UsageRow[];

@@ -23,8 +23,11 @@ interface Named {
 /** The use of a cluster. It is the JSON of `keelson top`. */
 export interface ClusterUsage {
   readonly shortages: readonly ClusterShortage[];
-  /** The servers that the tables include. `cpu` also counts work that no request caused. */
-  readonly servers: readonly (Named & { readonly cpu: number })[];
+  /**
+   * The servers that the tables include. `cpu` also counts work that no request caused. With several processes it is
+   * their mean, and `busiestCpu` their maximum.
+   */
+  readonly servers: readonly (Named & { readonly cpu: number; readonly busiestCpu?: number })[];
   /** The servers that they lack. */
   readonly missing: readonly (Named & UsageGap)[];
   readonly users: readonly Load[];
@@ -38,7 +41,11 @@ export type UsageTable = 'users' | 'namespaces' | 'resources';
 export function mergeUsage(reports: readonly (Named & UsageReport)[], missing: ClusterUsage['missing']): ClusterUsage {
   return {
     shortages: mergeShortages(reports),
-    servers: reports.map((report) => ({ name: report.name, cpu: rateOf(report.busySeconds, report) })),
+    servers: reports.map((report) => ({
+      name: report.name,
+      cpu: rateOf(report.busySeconds, report),
+      ...(report.busiestSeconds !== undefined && { busiestCpu: rateOf(report.busiestSeconds, report) }),
+    })),
     missing,
     users: mergeTable(reports, 'users'),
     namespaces: mergeTable(reports, 'namespaces'),

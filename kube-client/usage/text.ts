@@ -29,7 +29,10 @@ export const describeWarnings = ({ shortages, missing }: ClusterUsage): readonly
 
 /** Returns the printable sentence that names the servers which the tables include. */
 export const describeServers = ({ servers }: ClusterUsage): string =>
-  printable(`API servers: ${servers.map(({ name, cpu }) => `${name} (${percent(cpu)} busy)`).join(', ')}.`);
+  printable(`API servers: ${servers.map(describeServer).join(', ')}.`);
+
+const describeServer = ({ name, cpu, busiestCpu }: ClusterUsage['servers'][number]): string =>
+  `${name} (${percent(cpu)} busy${busiestCpu === undefined ? '' : `, busiest process ${percent(busiestCpu)}`})`;
 
 const percent = (share: number): string => `${(share * 100).toFixed(1)}%`;
 const rate = (value: number): string =>

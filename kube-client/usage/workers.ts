@@ -25,6 +25,7 @@ export function sumWorkers(server: string, reports: readonly UsageReport[]): Usa
     server,
     windowSeconds,
     busySeconds: merged.servers.reduce((sum, { cpu }) => sum + cpu * windowSeconds, 0) / reports.length,
+    busiestSeconds: Math.max(0, ...merged.servers.map(({ cpu }) => cpu * windowSeconds)),
     shortages: (['memory', 'store'] as const).flatMap(
       (resource) =>
         sumShortages(reports.flatMap(({ shortages }) => shortages.filter((one) => one.resource === resource))) ?? [],
