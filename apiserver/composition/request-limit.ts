@@ -6,7 +6,6 @@ import { fairnessMetrics } from '../filters/fairness/metrics.ts';
 import { InFlight, inFlightLimit, type UnderWay } from '../filters/in-flight.ts';
 import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
-import { partOf } from './worker.ts';
 
 /** Builds priority and fairness, unless it is disabled or reads or writes are unlimited. */
 export function buildFairness({
@@ -17,7 +16,7 @@ export function buildFairness({
   worker,
 }: ServerSettings) {
   return isOn && maxReads > 0 && maxWrites > 0
-    ? new Fairness({ seats: partOf(maxReads + maxWrites, worker), clock })
+    ? new Fairness({ seats: maxReads + maxWrites, clock, source: worker })
     : undefined;
 }
 
@@ -31,8 +30,8 @@ export function buildRequestLimit(
   }: { readonly storage: Storage; readonly fairness: Fairness | undefined; readonly metrics: MetricsRegistry },
 ): { readonly limit: Filter; readonly underWay: UnderWay } {
   if (fairness === undefined) {
-    const { maxReads, maxWrites, worker } = settings;
-    const inFlight = new InFlight({ maxReads: partOf(maxReads, worker), maxWrites: partOf(maxWrites, worker) });
+    const { maxReads, maxWrites, worker, clock } = settings;
+    const inFlight = new InFlight({ maxReads, maxWrites, shared: worker && { source: worker, clock } });
     return { limit: inFlightLimit({ inFlight }), underWay: inFlight };
   }
   fairness.observer = fairnessMetrics(metrics, fairness);

@@ -1,5 +1,6 @@
 import type { UsageReport } from '../../base/usage-report.ts';
 import type { Accounts } from '../accounts/accounts.ts';
+import type { SeatSource } from '../filters/fairness/seat-claims.ts';
 
 /** A server's place among the processes that share one port. */
 export interface WorkerSlot {
@@ -16,7 +17,7 @@ export interface ServerReports {
 }
 
 /** What a server needs in order to appear as one with the other workers. */
-export interface WorkerRole extends WorkerSlot {
+export interface WorkerRole extends WorkerSlot, SeatSource {
   /** Whether it stops while the others continue, so that the port stays ready and among the endpoints. */
   readonly isReplaced: boolean;
   /**
@@ -35,7 +36,3 @@ export const isPrimary = ({ index }: WorkerSlot = ALONE): boolean => index === 0
 
 /** Reports whether it renews the port's endpoint. Two workers do, so that the endpoint outlasts the loss of one. */
 export const keepsEndpoint = ({ index }: WorkerSlot = ALONE): boolean => index < 2;
-
-/** Returns a worker's part of a limit on requests, which is at least 1. The value 0, for no limit, stays. */
-export const partOf = (total: number, { index, count }: WorkerSlot = ALONE): number =>
-  total && Math.max(1, Math.floor((total + index) / count));

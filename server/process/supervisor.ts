@@ -89,7 +89,8 @@ export class SupervisedChild {
   }
 }
 
-function waitForExit(child: ChildProcess): Promise<Pick<ChildExit, 'code' | 'how'>> {
+/** Resolves when a process has exited, or could not be created. */
+export function waitForExit(child: ChildProcess): Promise<Pick<ChildExit, 'code' | 'how'>> {
   return new Promise((resolve) => {
     // A process that exists reports failed messages and signals here, and its exit follows.
     child.on('error', (error) => child.pid === undefined && resolve({ code: null, how: error.message }));

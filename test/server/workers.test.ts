@@ -5,13 +5,18 @@ import { it } from 'node:test';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { Accounts } from '../../apiserver/accounts/accounts.ts';
 import { LogFile } from '../../apiserver/audit/log-file.ts';
-import { partOf } from '../../apiserver/composition/worker.ts';
+import { HealthIndicators } from '../../apiserver/endpoints/health-indicators.ts';
 import { Prng } from '../../base/prng.ts';
+import { mergeUsage } from '../../kube-client/usage/merge.ts';
+import { describeServers } from '../../kube-client/usage/text.ts';
+import { sumWorkers } from '../../kube-client/usage/workers.ts';
 import { AuditFiles, remoteLines } from '../../server/master-process/workers/audit-files.ts';
 import { chooseMoved, chooseWorker, countSurplus, countWorkers } from '../../server/master-process/workers/balance.ts';
-import { mergeHealth } from '../../server/master-process/workers/health.ts';
+import { mergeRuleOf } from '../../server/master-process/workers/merge-rules.ts';
 import { MergedMetrics } from '../../server/master-process/workers/merged-metrics.ts';
 import { combineStates, UNREPORTED } from '../../server/master-process/workers/shared-state.ts';
+import { mergeHealth } from '../../server/master-process/workers/summary.ts';
+import { collectProcessMetrics } from '../../server/process/process-metrics.ts';
 import { ManualClock } from '../apiserver/kit/manual-clock.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
@@ -29,12 +34,6 @@ it('chooses the number of workers by the scarcer of cores and memory', () => {
     ['6', 1, 1, 6],
   ] as const)
     assert.equal(countWorkers(setting, { cores, memoryBytes: gib * 2 ** 30 }), expected);
-});
-
-it('divides a limit without a rest, and leaves no worker without a seat', () => {
-  for (let count = 1; count <= 16; count++)
-    for (let total = 0; total < 50; total++)
-      assert.equal(sum(times(count, (index) => partOf(total, { index, count }))), total && Math.max(total, count));
 });
 
 /** Each client is the share of a thread that it needs. Returns the workers' clients once none moves any more. */
@@ -160,7 +159,6 @@ it('writes each audit line once while the log rotates, and workers change or fai
 
 it('reports a missing worker and the failing reconciler of any worker, and stays ready', () => {
   const workerWith = (failures: number, error?: string) => ({
-    isHealthy: true,
     isProven: true,
     health: { type: 'health', reconcilers: [{ name: 'revocations', failures, error }] } as const,
   });
@@ -168,8 +166,52 @@ it('reports a missing worker and the failing reconciler of any worker, and stays
   const reconcilers = [{ name: 'revocations', failures: 6, error: 'refused' }];
   const whole = { type: 'health', problem: undefined, lacksWorker: false, reconcilers };
   assert.deepEqual(mergeHealth(running, 2), whole);
-  const starting = { isHealthy: false, isProven: false, health: undefined };
+  const starting = {};
   for (const workers of [running, [starting, ...running]])
     assert.deepEqual(mergeHealth(workers, 3), { ...whole, lacksWorker: true });
   assert.equal(mergeHealth([starting], 3).problem, 'no worker has started');
+});
+
+it('has a rule for merging every metric of an API server', async () => {
+  const registry = new Registry();
+  collectProcessMetrics(registry);
+  const [, page = ''] = readFileSync('docs/reference/metrics.md', 'utf8').split('## API servers and controllers');
+  const documented = [...page.matchAll(/^\| `(\w+)` \| (\w+) \|/gm)];
+  assert.ok(documented.length > 50);
+  for (const [, name = '', type = ''] of [
+    ...documented,
+    ...(await registry.metrics()).matchAll(/^# TYPE (\S+) (\S+)/gm),
+  ])
+    assert.ok(mergeRuleOf(name, type), `${name} needs a row in merge-rules.ts`);
+});
+
+it('shows the same health indicators as one process that has run all checks', async () => {
+  const random = new Prng(1);
+  const merged = new MergedMetrics();
+  const single = new HealthIndicators();
+  const processes = times(3, () => new HealthIndicators());
+  for (let run = 0; run < 60; run++) {
+    const result = { name: 'etcd', type: random.pick(['livez', 'readyz']), isHealthy: random.chance(0.5) };
+    for (const each of [single, random.pick(processes)]) each.observe(result);
+    const texts = new Map<object, string>();
+    for (const each of processes) texts.set(each, await each.registry.metrics());
+    assert.deepEqual(merged.merge(texts).split('\n').sort(), (await single.registry.metrics()).split('\n').sort());
+  }
+});
+
+it('shows one saturated process among idle ones', () => {
+  const idle = {
+    server: '',
+    windowSeconds: 30,
+    busySeconds: 0,
+    shortages: [],
+    users: [],
+    namespaces: [],
+    resources: [],
+  };
+  const report = sumWorkers('', [idle, { ...idle, busySeconds: 30 }, idle, idle]);
+  assert.equal(
+    describeServers(mergeUsage([{ ...report, name: 'm1' }], [])),
+    'API servers: m1 (25.0% busy, busiest process 100.0%).',
+  );
 });

@@ -73,22 +73,28 @@ export class FairQueues<T extends Waiting> {
     return this.#first()?.waiting[0];
   }
 
-  /** Takes out the next request. The caller reports with `ended` how long it took. */
-  take(): { readonly request: T; readonly ended: (tookMs: number) => void } | undefined {
+  /**
+   * Takes out the next request. The caller reports with `ended` how long it took. A flow that also waits in other
+   * processes pays as many times as `spread` says, so that more connections give it no more seats.
+   */
+  take(
+    spread: ReadonlyMap<string, number>,
+  ): { readonly request: T; readonly ended: (tookMs: number) => void } | undefined {
     const queue = this.#first();
     const request = queue?.waiting.shift();
     if (queue === undefined || request === undefined) return undefined;
     this.#left(request, queue);
     this.#clock = Math.max(this.#clock, queue.served);
     const { seats } = request;
-    const expected = seats * FAIRNESS_LIMITS.expectedMs;
+    const price = seats * (spread.get(request.flow) ?? 1);
+    const expected = price * FAIRNESS_LIMITS.expectedMs;
     queue.served += expected;
     queue.busy += seats;
     return {
       request,
       ended: (tookMs) => {
         queue.busy -= seats;
-        queue.served += seats * tookMs - expected;
+        queue.served += price * tookMs - expected;
       },
     };
   }

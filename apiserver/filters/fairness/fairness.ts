@@ -6,8 +6,9 @@ import type { PriorityLevelConfiguration } from '../../api/flowcontrol/priority-
 import type { RequestInfo, UserInfo } from '../../request.ts';
 import { classifier, flowOf } from './classify.ts';
 import { FAIRNESS_LIMITS } from './limits.ts';
-import type { PriorityLevel, WaitingRequest } from './priority-level.ts';
+import { divideSeats, fixedSeats, type PriorityLevel, type WaitingRequest } from './priority-level.ts';
 import { RetryAfter } from './retry-after.ts';
+import type { SeatSource } from './seat-claims.ts';
 import { SeatPool } from './seat-pool.ts';
 
 /** A request that is waiting for admission. */
@@ -21,7 +22,7 @@ export interface Applicant {
   /** Aborted when the client is gone. */
   readonly signal: CancelSignal;
   /** A user gets one request beyond the seats while a heavy user's requests occupy them to wait for the thread. */
-  readonly charge?: { isCrowdedOut(): boolean } | undefined;
+  readonly charge?: { readonly isHeartbeat: boolean; isCrowdedOut(): boolean } | undefined;
 }
 
 /** Headers with the UIDs of the FlowSchema and the priority level of a request. */
@@ -57,6 +58,22 @@ export interface FlowState {
   waitingSeats: number;
 }
 
+/** The seats that a request needs, and where it takes them. */
+interface Seating {
+  readonly flow: FlowState;
+  readonly pool: SeatPool;
+  readonly level: PriorityLevel;
+  readonly seats: number;
+}
+
+interface FairnessOptions {
+  /** Those of the whole server. */
+  readonly seats: number;
+  readonly clock: Clock;
+  /** Absent if the server has one process. */
+  readonly source?: SeatSource | undefined;
+}
+
 /**
  * Priority and fairness: FlowSchemas sort requests into priority levels, each level has a share of the server's seats,
  * and requests that find none wait in fair queues. No client can therefore starve the others. Source: Kubernetes
@@ -64,7 +81,10 @@ export interface FlowState {
  */
 export class Fairness {
   readonly #pool: SeatPool;
-  readonly #clock: Pick<Clock, 'nowMs' | 'after'>;
+  /** Further seats of each level for heartbeats alone, which must not wait for their sender's other requests. */
+  readonly #reserve = new SeatPool(Number.POSITIVE_INFINITY);
+  readonly #processes: number;
+  readonly #clock: Clock;
   readonly #retry = new WeakMap<PriorityLevel, RetryAfter>();
   #flows = new Map<FlowSchema, FlowState>();
   /** Requests in flight, excluding watches. */
@@ -72,9 +92,9 @@ export class Fairness {
   #classify: ReturnType<typeof classifier> = () => undefined;
   observer: FairnessObserver | undefined;
 
-  /** `seats`: of the whole server. */
-  constructor({ seats, clock }: { readonly seats: number; readonly clock: Pick<Clock, 'nowMs' | 'after'> }) {
-    this.#pool = new SeatPool(seats);
+  constructor({ seats, clock, source }: FairnessOptions) {
+    this.#pool = new SeatPool(seats, source && { source, clock });
+    this.#processes = source?.count ?? 1;
     this.#clock = clock;
     this.configure([], []);
   }
@@ -96,7 +116,14 @@ export class Fairness {
 
   /** Replaces the configuration. The mandatory objects are always included. */
   configure(schemas: readonly FlowSchema[], levels: readonly PriorityLevelConfiguration[]): void {
-    this.#pool.configure([...levels, ...missing(levels, mandatoryLevelOf)]);
+    const divided = divideSeats([...levels, ...missing(levels, mandatoryLevelOf)], this.#pool.total);
+    this.#pool.configure(divided);
+    this.#reserve.configure(
+      divided.flatMap((level) => {
+        const seats = Math.ceil((level.limits?.nominal ?? 0) / this.#processes);
+        return seats === 0 ? [] : { ...level, limits: fixedSeats(seats), queues: FAIRNESS_LIMITS.heartbeatQueues };
+      }),
+    );
     const old = new Map([...this.#flows.values()].map((flow) => [flow.name, flow]));
     const flows = new Map<FlowSchema, FlowState>();
     for (const schema of [...schemas, ...missing(schemas, mandatorySchemaOf)]) {
@@ -124,21 +151,34 @@ export class Fairness {
     const { level } = flow;
     const wanted = Math.ceil(applicant.objects / FAIRNESS_LIMITS.objectsPerSeat);
     const seats = wanted <= 1 || level.limits === undefined ? 1 : Math.min(wanted, level.widest);
-    if (
-      this.#pool.hasRoom(level, seats) ||
-      (level.limits?.nominal !== 0 && applicant.charge?.isCrowdedOut() === true)
-    ) {
-      this.#pool.take(level, seats);
-      this.observer?.served(flow, 0);
-      return this.#served(flow, seats, applicant);
-    }
-    if (!level.mayWait) return this.#refused(flow, 'concurrency-limit', 0);
-    return this.#waits(flow, seats, applicant);
+    const pool = this.#pool;
+    const seating = { flow, pool, level, seats };
+    if (pool.hasRoom(level, seats)) return this.#start(seating, applicant);
+    const { charge } = applicant;
+    const hasSeats = level.limits?.nominal !== 0;
+    if (hasSeats && charge?.isCrowdedOut()) return this.#start(seating, applicant);
+    const reserved = hasSeats && charge?.isHeartbeat ? this.#reserve.level(level.name) : undefined;
+    if (reserved !== undefined) return this.#seat({ ...seating, pool: this.#reserve, level: reserved }, applicant);
+    if (pool.claims === undefined || level.waiting > 0) return this.#seat(seating, applicant);
+    return pool.claims.ask(level, seats, () => this.#seat(seating, applicant));
   }
 
-  #waits(flow: FlowState, seats: number, applicant: Applicant): Promise<Ticket> {
+  #seat(seating: Seating, applicant: Applicant): Ticket | Promise<Ticket> {
+    const { flow, pool, level, seats } = seating;
+    if (applicant.signal.aborted) return this.#refused(flow, 'cancelled', 0);
+    if (pool.hasRoom(level, seats)) return this.#start(seating, applicant);
+    return level.mayWait ? this.#waits(seating, applicant) : this.#refused(flow, 'concurrency-limit', 0);
+  }
+
+  #start(seating: Seating, applicant: Applicant): Ticket {
+    seating.level.take(seating.seats);
+    this.observer?.served(seating.flow, 0);
+    return this.#served(seating, applicant);
+  }
+
+  #waits(seating: Seating, applicant: Applicant): Promise<Ticket> {
     const { info, user, timeoutMs, signal } = applicant;
-    const { level } = flow;
+    const { flow, pool, level, seats } = seating;
     const sinceMs = this.#clock.nowMs();
     return new Promise((resolve) => {
       const settled = (): number => {
@@ -153,14 +193,14 @@ export class Fairness {
         flow: flowOf(flow.schema, info, user),
         start: (ended) => {
           this.observer?.served(flow, settled());
-          resolve(this.#served(flow, seats, applicant, ended));
+          resolve(this.#served(seating, applicant, ended));
         },
       };
       const refuse = (reason: RefusalReason): void => {
         level.queues?.remove(request);
         resolve(this.#refused(flow, reason, settled()));
         // A request that waited behind a wide one may fit.
-        this.#pool.dispatch();
+        pool.dispatch();
       };
       const gone = (): void => refuse('cancelled');
       const length = level.queues?.join(request) ?? 0;
@@ -173,8 +213,8 @@ export class Fairness {
     });
   }
 
-  #served(flow: FlowState, seats: number, { info }: Applicant, ended?: (tookMs: number) => void): Ticket {
-    const { level, headers } = flow;
+  #served({ flow, pool, level, seats }: Seating, { info }: Applicant, ended?: (tookMs: number) => void): Ticket {
+    const { headers } = flow;
     const { underWay } = this;
     const isWatch = info.verb === 'watch';
     const kind = info.verb === 'get' || info.verb === 'list' ? 'reads' : 'writes';
@@ -192,7 +232,7 @@ export class Fairness {
       const tookMs = this.#clock.nowMs() - sinceMs;
       ended?.(tookMs);
       this.observer?.ended(flow, { tookMs, seats, isWatch });
-      this.#pool.release(level, seats);
+      pool.release(level, seats);
     };
     return { type: 'served', headers, leave };
   }

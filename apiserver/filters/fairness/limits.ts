@@ -18,6 +18,15 @@ export const FAIRNESS_LIMITS = {
   expectedMs: 3,
   /** The maximum Retry-After, reached when a level is overloaded for a long time. */
   maxRetryAfterSeconds: 32,
+  /** The queues for the heartbeats of a level whose seats are taken. */
+  heartbeatQueues: { queues: 128, handSize: 6, lengthLimit: 50 },
+  /** How often one of several processes claims its seats, and how often while it lacks or returns some. */
+  claimMs: 200,
+  urgentClaimMs: 20,
+  /** A request waits this long for the response, and is then judged by the previous grant. */
+  claimTimeoutMs: 1_000,
+  /** A claim names at most so many waiting flows of a level. */
+  maxClaimedFlows: 64,
 } as const;
 
 assert(FAIRNESS_LIMITS.waitPart > 1, 'a request that has waited needs time to be answered');

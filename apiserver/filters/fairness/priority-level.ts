@@ -12,6 +12,25 @@ export interface SeatLimits {
   readonly most: number;
 }
 
+/** The part of a level's seats that one of several processes may use. */
+export interface LevelGrant {
+  readonly seats: number;
+  /** The number of processes in which each flow waits. */
+  readonly spread: ReadonlyMap<string, number>;
+}
+
+export interface LevelSettings {
+  readonly name: string;
+  readonly uid: string;
+  /** Undefined for an exempt level. */
+  readonly limits: SeatLimits | undefined;
+  /** Undefined if requests are rejected instead of queued. */
+  readonly queues: QueueSettings | undefined;
+}
+
+/** Returns the limits of a level that neither lends nor borrows. */
+export const fixedSeats = (seats: number): SeatLimits => ({ nominal: seats, least: seats, most: seats });
+
 /** A queued request. `start` admits it, and `ended` must then be called with its duration. */
 export interface WaitingRequest extends Waiting {
   readonly start: (ended: (tookMs: number) => void) => void;
@@ -30,6 +49,12 @@ export class PriorityLevel {
   seats = 0;
   /** Number of requests in flight. */
   executing = 0;
+  /** With several processes: this one's seats, and those of the requests that wait for the next grant. */
+  grant: LevelGrant = { seats: 0, spread: new Map() };
+  askedSeats = 0;
+  #peakSeats = 0;
+  #lastPeakSeats = 0;
+  #peakSinceMs = 0;
 
   constructor(name: string) {
     this.name = name;
@@ -40,7 +65,7 @@ export class PriorityLevel {
   }
 
   get isIdle(): boolean {
-    return this.executing === 0 && this.waiting === 0;
+    return this.executing === 0 && this.waiting === 0 && this.askedSeats === 0;
   }
 
   /** The most seats that one request may take here. Source: apf_controller.go, finishQueueSetReconfigsLocked. */
@@ -51,8 +76,24 @@ export class PriorityLevel {
     return Math.max(1, Math.min(FAIRNESS_LIMITS.maxSeats, part, hand));
   }
 
+  take(seats: number): void {
+    this.seats += seats;
+    this.executing++;
+    this.#peakSeats = Math.max(this.#peakSeats, this.seats);
+  }
+
+  /** Returns the most seats that it has used in this period of claims and the previous one. */
+  recentSeats(nowMs: number): number {
+    if (nowMs - this.#peakSinceMs >= FAIRNESS_LIMITS.claimMs) {
+      this.#lastPeakSeats = this.#peakSeats;
+      this.#peakSeats = this.seats;
+      this.#peakSinceMs = nowMs;
+    }
+    return Math.max(this.#lastPeakSeats, this.#peakSeats);
+  }
+
   /** Applies new settings. Queued requests keep waiting. */
-  configure(uid: string, limits: SeatLimits | undefined, settings: QueueSettings | undefined): void {
+  configure({ uid, limits, queues: settings }: LevelSettings): void {
     this.uid = uid;
     this.limits = limits;
     this.mayWait = settings !== undefined;
@@ -67,31 +108,31 @@ const same = (a: QueueSettings | undefined, b: QueueSettings | undefined): boole
   a?.queues === b?.queues && a?.handSize === b?.handSize && a?.lengthLimit === b?.lengthLimit;
 
 /**
- * Divides `total` seats among the levels by their shares. An exempt level gets undefined. Source: apf_controller.go,
+ * Divides `total` seats among the levels by their shares. Source: apf_controller.go,
  * finishQueueSetReconfigsLocked.
  */
-export function seatLimits(
-  levels: readonly PriorityLevelConfiguration[],
-  total: number,
-): ReadonlyMap<string, SeatLimits | undefined> {
+export function divideSeats(levels: readonly PriorityLevelConfiguration[], total: number): readonly LevelSettings[] {
   const sharesOf = ({ spec }: PriorityLevelConfiguration): number =>
     (spec.type === 'Exempt' ? spec.exempt?.nominalConcurrencyShares : spec.limited?.nominalConcurrencyShares) ?? 0;
   const all = levels.reduce((sum, level) => sum + sharesOf(level), 0);
-  return new Map(
-    levels.map((level) => {
-      const name = level.metadata.name ?? '';
-      const { limited } = level.spec;
-      if (level.spec.type === 'Exempt' || limited === undefined) return [name, undefined];
-      const nominal = all === 0 ? 0 : Math.ceil((total * sharesOf(level)) / all);
-      const lendable = Math.round((nominal * (limited.lendablePercent ?? 0)) / 100);
-      const borrowing = limited.borrowingLimitPercent;
-      const most = borrowing === undefined ? nominal + total : nominal + Math.round((nominal * borrowing) / 100);
-      return [name, { nominal, least: nominal - lendable, most }];
-    }),
-  );
+  const limitsOf = (level: PriorityLevelConfiguration): SeatLimits | undefined => {
+    const { limited } = level.spec;
+    if (level.spec.type === 'Exempt' || limited === undefined) return undefined;
+    const nominal = all === 0 ? 0 : Math.ceil((total * sharesOf(level)) / all);
+    const lendable = Math.round((nominal * (limited.lendablePercent ?? 0)) / 100);
+    const borrowing = limited.borrowingLimitPercent;
+    const most = borrowing === undefined ? nominal + total : nominal + Math.round((nominal * borrowing) / 100);
+    return { nominal, least: nominal - lendable, most };
+  };
+  return levels.map((level) => ({
+    name: level.metadata.name ?? '',
+    uid: level.metadata.uid ?? '',
+    limits: limitsOf(level),
+    queues: queueSettings(level),
+  }));
 }
 
-export function queueSettings({ spec }: PriorityLevelConfiguration): QueueSettings | undefined {
+function queueSettings({ spec }: PriorityLevelConfiguration): QueueSettings | undefined {
   const { type, queuing } = spec.limited?.limitResponse ?? {};
   if (type !== 'Queue' || queuing === undefined) return undefined;
   return { queues: queuing.queues, handSize: queuing.handSize, lengthLimit: queuing.queueLengthLimit };

@@ -1,17 +1,22 @@
-import type { PriorityLevelConfiguration } from '../../api/flowcontrol/priority-level-configuration.ts';
-import { PriorityLevel, queueSettings, seatLimits } from './priority-level.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { type LevelSettings, PriorityLevel } from './priority-level.ts';
+import { SeatClaims, type SeatSource } from './seat-claims.ts';
 
 /**
  * The seats of a server and the priority levels that share them. Each level always has its minimum; up to its maximum
  * it uses the seats that the others leave free. Of the levels with waiting requests, the next seat goes to the one that
- * uses the smallest part of its share, so lent seats are returned as soon as requests end.
+ * uses the smallest part of its share, so lent seats are returned as soon as requests end. With several processes,
+ * their source of seats applies these rules, and each pool keeps to its grants.
  */
 export class SeatPool {
-  readonly #total: number;
+  readonly total: number;
+  /** Undefined if no other process shares the seats. */
+  readonly claims: SeatClaims | undefined;
   #levels = new Map<string, PriorityLevel>();
 
-  constructor(total: number) {
-    this.#total = total;
+  constructor(total: number, shared?: { readonly source: SeatSource; readonly clock: Clock }) {
+    this.total = total;
+    this.claims = shared && new SeatClaims(this, shared);
   }
 
   get levels(): Iterable<PriorityLevel> {
@@ -22,14 +27,12 @@ export class SeatPool {
     return this.#levels.get(name);
   }
 
-  configure(configurations: readonly PriorityLevelConfiguration[]): void {
-    const limits = seatLimits(configurations, this.#total);
+  configure(levels: readonly LevelSettings[]): void {
     const next = new Map<string, PriorityLevel>();
-    for (const configuration of configurations) {
-      const { name = '', uid = '' } = configuration.metadata;
-      const level = this.#levels.get(name) ?? new PriorityLevel(name);
-      level.configure(uid, limits.get(name), queueSettings(configuration));
-      next.set(name, level);
+    for (const settings of levels) {
+      const level = this.#levels.get(settings.name) ?? new PriorityLevel(settings.name);
+      level.configure(settings);
+      next.set(level.name, level);
     }
     // A deleted level serves its waiting requests with the seats that the others leave.
     for (const level of this.#levels.values()) {
@@ -49,12 +52,7 @@ export class SeatPool {
   /** Returns the seats that a level can have now, or undefined if it is exempt. */
   seatsNow(level: PriorityLevel): number | undefined {
     const { limits } = level;
-    return limits && Math.max(limits.least, Math.min(limits.most, this.#total - this.#othersOf(level)));
-  }
-
-  take(level: PriorityLevel, seats: number): void {
-    level.seats += seats;
-    level.executing++;
+    return limits && Math.max(limits.least, Math.min(limits.most, this.total - this.#othersOf(level)));
   }
 
   /** Releases seats, and dispatches the requests that wait for them. */
@@ -66,9 +64,9 @@ export class SeatPool {
 
   dispatch(): void {
     for (let level = this.#neediest(); level !== undefined; level = this.#neediest()) {
-      const taken = level.queues?.take();
+      const taken = level.queues?.take(level.grant.spread);
       if (taken === undefined) return;
-      this.take(level, taken.request.seats);
+      level.take(taken.request.seats);
       taken.request.start(taken.ended);
     }
   }
@@ -90,11 +88,13 @@ export class SeatPool {
     const { limits } = level;
     if (limits === undefined) return true;
     const wanted = level.seats + seats;
+    // One request may always run, so that no process depends on the progress of another.
+    if (this.claims !== undefined) return wanted <= level.grant.seats || (level.seats === 0 && limits.nominal > 0);
     if (wanted <= limits.least) return true;
     if (wanted > limits.most) return false;
     // A request that needs more seats than are free must not starve behind narrower ones.
     if (level.seats === 0 && limits.nominal > 0) return true;
-    return this.#othersOf(level) + wanted <= this.#total;
+    return this.#othersOf(level) + wanted <= this.total;
   }
 
   /** Returns the seats that the other levels use or never lend. */

@@ -1,198 +1,135 @@
-import type { ChildProcess } from 'node:child_process';
-import type { Socket } from 'node:net';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { sleep } from '../../../io/timers.ts';
-import { pollUntil } from '../../host/wait.ts';
-import { ROLLOUT_LIMITS } from '../../master/rollout/limits.ts';
-import type { Assignment, ServerReport } from '../../master/run/runtime.ts';
-import { causeOf } from '../../process/ending.ts';
-import { PROCESS_LIMITS } from '../../process/limits.ts';
-import { FIRST_PIPE, HEARTBEAT, spawnPart } from '../../process/part-process.ts';
-import { type ChildExit, SupervisedChild } from '../../process/supervisor.ts';
-import type { MemberState } from '../assigned.ts';
-import { type Handlers, isCallMessage } from './channel.ts';
-import { mergeHealth } from './health.ts';
-import { WORKER_LIMITS } from './limits.ts';
-import type { DispatcherCalls } from './protocol.ts';
-import { WorkerProcess } from './worker-process.ts';
+import { Cancellation } from '../../../base/cancel.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { untilAborted } from '../../../io/timers.ts';
+import type { ServerReport } from '../../master/run/runtime.ts';
+import { Lifecycle } from './lifecycle.ts';
+import type { LifecycleEffect, LifecycleEvent, ProcessEvent, Signal, Slot } from './lifecycle-types.ts';
 
-const SCRIPT = new URL('../apiserver-main.js', import.meta.url);
+/** A real or a simulated process. */
+export interface PooledProcess {
+  readonly isSilent: boolean;
+  /** Asks its clients to connect again. The event `retired` follows. */
+  retire(): void;
+  signal(signal: Signal): void;
+}
 
-export interface PoolOptions {
+export interface PoolOptions<P> {
   readonly count: number;
-  /** Passes a new process's link to the member, and returns its assignment. */
-  assign(link: Socket): Promise<Assignment>;
-  serve(worker: WorkerProcess): Handlers<DispatcherCalls>;
+  readonly clock: Clock;
+  /** Creates a process. An error counts as its exit. */
+  spawn(index: number, emit: (event: ProcessEvent) => void): P;
   /** Gets the reports that a single process would send. */
   report(report: ServerReport): void;
+  openPort(): void;
+  closePort(): void;
 }
 
-interface Slot {
-  readonly index: number;
-  readonly child: SupervisedChild;
-  /** Its latest process, which may have exited. */
-  worker?: WorkerProcess | undefined;
-}
+/** Carries out the decisions of `Lifecycle` on processes. */
+export class WorkerPool<P extends PooledProcess> {
+  readonly #options: PoolOptions<P>;
+  readonly #lifecycle: Lifecycle;
+  readonly #processes = new Map<number, P>();
+  /** The first is being applied. An effect may cause further events. */
+  readonly #events: LifecycleEvent[] = [];
+  readonly #stopped = new Cancellation();
+  #onReplaced: ((failure: string | undefined) => void) | undefined;
+  #cancelTick: (() => void) | undefined;
 
-/** Starts, restarts and replaces the workers, and reports them to the master as one API server. */
-export class WorkerPool {
-  /** Whether some worker has not completed its first start. */
-  isStarting = true;
-  isStopping = false;
-  readonly #options: PoolOptions;
-  readonly #slots: readonly Slot[];
-  #memberState: MemberState | undefined;
-  /** That of the keys with which all workers last listened. */
-  #hasStarted = false;
-  #digest: string | undefined;
-
-  constructor(options: PoolOptions) {
+  constructor(options: PoolOptions<P>) {
     this.#options = options;
-    this.#slots = Array.from({ length: options.count }, (_, index) => {
-      const spawn = () => spawnPart(SCRIPT, { pipes: 1, serialization: 'advanced' });
-      const slot: Slot = { index, child: new SupervisedChild({ spawn, onExit: (exit) => this.#onExit(slot, exit) }) };
-      slot.child.onSpawn((child) => this.#connect(slot, child));
-      return slot;
-    });
+    this.#lifecycle = new Lifecycle(options.count);
   }
 
-  get running(): readonly WorkerProcess[] {
-    return this.#slots.flatMap(({ child, worker }) => (child.pid === 0 ? [] : (worker ?? [])));
+  /** Whether some process has not completed its first start. */
+  get isStarting(): boolean {
+    return this.#lifecycle.isStarting;
   }
 
-  /** The workers that get new connections. A new process gets none before it is ready, if another can take them. */
-  get serving(): readonly WorkerProcess[] {
-    const listening = this.running.filter(({ isListening }) => isListening);
-    const proven = listening.filter(({ isProven }) => isProven);
-    return this.isStarting || proven.length === 0 ? listening : proven;
+  get running(): readonly P[] {
+    return this.#processesOf(this.#lifecycle.slots);
+  }
+
+  /** The processes that have built their server, and so have metrics. */
+  get listening(): readonly P[] {
+    return this.#processesOf(this.#lifecycle.slots.filter(({ reported }) => reported.listening));
+  }
+
+  /** The processes that get new connections. */
+  get serving(): readonly P[] {
+    return this.#processesOf(this.#lifecycle.serving);
   }
 
   start(): void {
-    for (const { child } of this.#slots) child.start();
+    this.#step({ type: 'start' });
   }
 
-  /** Passes the member's state on to present and future workers. */
-  follow(state: MemberState): void {
-    this.#memberState = state;
-    for (const worker of this.running) worker.send(state);
-  }
-
-  /**
-   * Replaces the workers in batches: first those that do not serve, and last the one with the controllers.
-   * Errors: Error if a new one fails, in which case the rest keep running.
-   */
-  async replace(options: { readonly mustBeReady: boolean }): Promise<void> {
-    const serves = ({ worker }: Slot): number => Number(this.serving.some((each) => each === worker && !each.isSilent));
-    const slots = this.#slots.toReversed().sort((a, b) => serves(a) - serves(b));
-    const batchSize = Math.ceil(slots.length / WORKER_LIMITS.maxBatches);
-    while (slots.length > 0) {
-      const batch = slots.splice(0, batchSize).map((slot) => this.#replaceOne(slot, options));
-      for (const result of await Promise.allSettled(batch)) if (result.status === 'rejected') throw result.reason;
-    }
-  }
-
-  /** Drains all workers at once. */
-  async stop(graceMs: number): Promise<void> {
-    this.isStopping = true;
-    // Before the port is open, workers wait for each other and have nothing to drain.
-    const signal = this.#digest === undefined ? 'SIGKILL' : 'SIGTERM';
-    await Promise.all(this.#slots.map(({ child }) => child.stop(signal, graceMs)));
-  }
-
-  async #replaceOne(slot: Slot, { mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
-    await this.#retire(slot);
-    if (this.isStopping) throw new Error('the API server is stopping');
-    slot.worker = undefined;
-    slot.child.start();
-    await waitFor(slot.worker, PROCESS_LIMITS.readyMs, ({ health }) => health !== undefined);
-    if (mustBeReady) await waitFor(slot.worker, ROLLOUT_LIMITS.readyMs, ({ isProven }) => isProven);
-  }
-
-  async #retire({ child, worker }: Slot): Promise<void> {
-    // A plain SIGTERM would take the whole master out of the endpoints.
-    if (child.pid === 0 || !worker?.isListening) return child.stop('SIGKILL');
-    worker.isListening = false;
-    await sleep(nodeClock, WORKER_LIMITS.lingerMs);
-    const signal = await worker.call('retire', null, { timeoutMs: PROCESS_LIMITS.drainMs }).then(
-      () => 'SIGTERM' as const,
-      () => 'SIGKILL' as const,
-    );
-    await child.stop(signal, PROCESS_LIMITS.drainMs);
-  }
-
-  #connect(slot: Slot, child: ChildProcess): void {
-    const { count, assign, serve } = this.#options;
-    const worker = new WorkerProcess(slot.index, child, serve);
-    slot.worker = worker;
-    child.on('message', (report: ServerReport | typeof HEARTBEAT) => {
-      if (report !== HEARTBEAT && !isCallMessage(report)) this.#onReport(worker, report);
+  /** Replaces the processes in batches. Errors: Error if a new one fails, in which case the rest keep running. */
+  async replace({ mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
+    if (this.#onReplaced !== undefined) throw new Error('the API server is already restarting');
+    const silent = [...this.#processes].filter(([, { isSilent }]) => isSilent).map(([index]) => index);
+    const failure = await new Promise<string | undefined>((resolve) => {
+      this.#onReplaced = resolve;
+      this.#step({ type: 'replace', mustBeReady, silent });
     });
-    assign(child.stdio[FIRST_PIPE] as Socket).then(
-      (assignment) => {
-        worker.send({ ...assignment, worker: { index: slot.index, count } });
-        if (this.#memberState !== undefined) worker.send(this.#memberState);
-      },
-      (error: unknown) => this.#onReport(worker, { type: 'failed', ...causeOf(error) }),
-    );
+    this.#onReplaced = undefined;
+    if (failure !== undefined) throw new Error(failure);
   }
 
-  #onReport(worker: WorkerProcess, report: ServerReport): unknown {
-    switch (report.type) {
-      case 'listening':
-        worker.listening = report;
-        return this.#summarize();
-      case 'ready':
-        worker.hasStarted = true;
-        return this.#summarize();
-      case 'health':
-        worker.health = report;
-        worker.isProven ||= worker.isHealthy;
-        return this.#summarize();
-      case 'failed':
-        return this.#digest === undefined ? this.#options.report(report) : worker.kill(report.message);
-      case 'controllersExited':
-      case 'workerExited':
-        return this.#options.report(report);
+  /** Drains all processes at once, and resolves when they have exited. */
+  stop(): Promise<void> {
+    this.#step({ type: 'stop' });
+    return untilAborted(this.#stopped);
+  }
+
+  #processesOf(slots: readonly Readonly<Slot>[]): readonly P[] {
+    return slots.flatMap(({ index }) => this.#processes.get(index) ?? []);
+  }
+
+  #step(event: LifecycleEvent): void {
+    const { clock } = this.#options;
+    if (this.#events.push(event) > 1) return;
+    for (const next of this.#events)
+      for (const effect of this.#lifecycle.step(next, clock.nowMs())) this.#perform(effect);
+    this.#events.length = 0;
+    this.#cancelTick?.();
+    const delayMs = Math.ceil(this.#lifecycle.deadlineMs - clock.nowMs());
+    if (Number.isFinite(delayMs)) this.#cancelTick = clock.after(delayMs, () => this.#step({ type: 'tick' }));
+  }
+
+  #perform(effect: LifecycleEffect): unknown {
+    switch (effect.type) {
+      case 'spawn':
+        return this.#spawn(effect.index);
+      case 'retire':
+        return this.#processes.get(effect.index)?.retire();
+      case 'signal':
+        return this.#processes.get(effect.index)?.signal(effect.signal);
+      case 'report':
+        return this.#options.report(effect.report);
+      case 'openPort':
+        return this.#options.openPort();
+      case 'closePort':
+        return this.#options.closePort();
+      case 'replaced':
+        return this.#onReplaced?.(effect.failure);
+      case 'stopped':
+        return this.#stopped.abort();
     }
   }
 
-  #onExit({ index, worker }: Slot, { how, againMs }: ChildExit): void {
-    if (worker !== undefined) worker.endReason ??= how;
-    this.#options.report({ type: 'workerExited', worker: index, reason: worker?.endReason ?? how, againMs });
-    this.#summarize();
-  }
-
-  /** The server has keys, and has started, when all workers have. */
-  #summarize(): void {
-    const [{ running }, { count, report }] = [this, this.#options];
-    const all = (test: (worker: WorkerProcess) => boolean): boolean => running.filter(test).length === count;
-    const { listening } = running.find((worker) => worker.health) ?? running[0] ?? {};
-    if (listening && listening.digest !== this.#digest && all((each) => each.listening?.digest === listening.digest)) {
-      this.#digest = listening.digest;
-      report(listening);
+  #spawn(index: number): void {
+    let hasExited = false;
+    // Messages can arrive after the exit, when the slot may have the successor.
+    const emit = (event: ProcessEvent): void => {
+      if (hasExited) return;
+      hasExited = event.type === 'exited';
+      if (hasExited) this.#processes.delete(index);
+      this.#step({ type: 'process', index, event });
+    };
+    try {
+      this.#processes.set(index, this.#options.spawn(index, emit));
+    } catch (error) {
+      emit({ type: 'exited', how: String(error) });
     }
-    if (this.isStarting && !all((each) => each.health !== undefined)) return;
-    // A worker without its KMS reports its health before it has completed its start.
-    if (!this.#hasStarted && all((each) => each.hasStarted)) {
-      this.#hasStarted = true;
-      report({ type: 'ready' });
-    }
-    this.isStarting = false;
-    report(mergeHealth(running, count));
   }
-}
-
-async function waitFor(
-  worker: WorkerProcess | undefined,
-  timeoutMs: number,
-  isDone: (worker: WorkerProcess) => boolean,
-): Promise<void> {
-  await pollUntil(nodeClock, { timeoutMs, pauseMs: WORKER_LIMITS.exchangeMs }, (isLast) => {
-    if (worker === undefined || worker.endReason !== undefined)
-      throw new Error(`the API server exited: ${worker?.endReason ?? 'its process could not be created'}`);
-    if (isDone(worker)) return true;
-    const problem = worker.health?.problem ?? 'it is starting';
-    if (isLast) throw new Error(`the API server is not ready after ${timeoutMs / 1000} s: ${problem}`);
-    return undefined;
-  });
 }

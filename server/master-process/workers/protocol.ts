@@ -2,6 +2,7 @@
 
 import type { AccountUse } from '../../../apiserver/accounts/accounts.ts';
 import type { LogFileSettings } from '../../../apiserver/audit/log-file.ts';
+import type { SeatClaim, SeatGrant } from '../../../apiserver/filters/fairness/seat-claims.ts';
 import type { ListenAddress } from '../../../apiserver/http/port.ts';
 import type { UsageReport } from '../../../base/usage-report.ts';
 import type { Assignment } from '../../master/run/runtime.ts';
@@ -25,6 +26,7 @@ export type DispatcherCalls = {
   /** No connection follows the response. */
   stopListening(none: null): void;
   exchange(state: WorkerState): OthersState;
+  claimSeats(claim: SeatClaim): SeatGrant;
   openAudit(file: LogFileSettings): void;
   /** Returns the error of each line, or null if it was written. */
   appendAudit(lines: readonly Buffer[]): readonly (string | null)[];

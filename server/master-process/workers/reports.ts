@@ -4,6 +4,7 @@ import type { ServerReports } from '../../../apiserver/composition/worker.ts';
 import { sumWorkers } from '../../../kube-client/usage/workers.ts';
 import { WORKER_LIMITS } from './limits.ts';
 import { MergedMetrics } from './merged-metrics.ts';
+import type { WorkerPool } from './pool.ts';
 import type { WorkerProcess } from './worker-process.ts';
 
 const OF_EACH: readonly (readonly [
@@ -28,14 +29,12 @@ const OF_EACH: readonly (readonly [
 ];
 
 /** Returns the reports of all workers together. */
-export function poolReports(running: () => readonly WorkerProcess[]): ServerReports {
+export function poolReports(pool: WorkerPool<WorkerProcess>): ServerReports {
   const merged = new MergedMetrics();
   const indicators = new MergedMetrics();
   // The others' deadline begins with the first response, so that a slow machine does not yield an empty report.
   const gather = async <Name extends keyof ServerReports>(name: Name) => {
-    const asked = running()
-      .filter(({ listening }) => listening)
-      .map((worker) => ({ worker, report: worker.call(name, null) }));
+    const asked = pool.listening.map((worker) => ({ worker, report: worker.call(name, null) }));
     await Promise.any(asked.map(({ report }) => report));
     const late = pause(WORKER_LIMITS.reportMs, undefined);
     return Promise.all(
@@ -45,7 +44,7 @@ export function poolReports(running: () => readonly WorkerProcess[]): ServerRepo
     );
   };
   return {
-    metrics: coalesce(async () => merged.merge(new Map(await gather('metrics'))) + describeEach(running())),
+    metrics: coalesce(async () => merged.merge(new Map(await gather('metrics'))) + describeEach(pool.running)),
     indicators: coalesce(async () => indicators.merge(new Map(await gather('indicators')))),
     usage: coalesce(async () => {
       const reports = (await gather('usage')).flatMap(([, report]) => report ?? []);

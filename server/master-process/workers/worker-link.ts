@@ -8,6 +8,7 @@ import {
   type WorkerRole,
   type WorkerSlot,
 } from '../../../apiserver/composition/worker.ts';
+import type { SeatClaim, SeatGrant } from '../../../apiserver/filters/fairness/seat-claims.ts';
 import type { OpenPort } from '../../../apiserver/http/port.ts';
 import type { SharedPort } from '../../../apiserver/http/serve.ts';
 import { sleep } from '../../../io/timers.ts';
@@ -36,7 +37,9 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
   #own: (ServerReports & { readonly accounts: Accounts }) | undefined;
 
   constructor({ index, count }: WorkerSlot, memory: MemoryMonitor) {
-    [this.index, this.count, this.#memory] = [index, count, memory];
+    this.index = index;
+    this.count = count;
+    this.#memory = memory;
     this.#call = openChannel<WorkerCalls, DispatcherCalls>(process, {
       accept: (_, socket) => socket && this.#clients.accept(socket),
       shed: (connections) => this.#clients.shed(connections),
@@ -60,6 +63,10 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
   async checkOthers(): Promise<string | undefined> {
     await (this.#others.isStarting ? this.#exchange() : this.#exchanged);
     return this.#others.isStarting ? 'still starting' : undefined;
+  }
+
+  claimSeats(claim: SeatClaim): Promise<SeatGrant> {
+    return this.#call('claimSeats', claim);
   }
 
   share(own: ServerReports, accounts: Accounts): ServerReports {

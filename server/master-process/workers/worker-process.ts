@@ -1,61 +1,78 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import type { Assignment, ServerReport } from '../../master/run/runtime.ts';
+import { causeOf } from '../../process/ending.ts';
 import { PROCESS_LIMITS } from '../../process/limits.ts';
-import { killIfHung } from '../../process/part-process.ts';
+import { FIRST_PIPE, HEARTBEAT, killIfHung, spawnPart } from '../../process/part-process.ts';
+import { waitForExit } from '../../process/supervisor.ts';
 import type { MemberState } from '../assigned.ts';
 import type { WorkerLoad } from './balance.ts';
-import { type Caller, type Handlers, openChannel } from './channel.ts';
+import { type Caller, type Handlers, isCallMessage, openChannel } from './channel.ts';
+import type { ProcessEvent, Signal } from './lifecycle-types.ts';
 import { WORKER_LIMITS } from './limits.ts';
+import type { PooledProcess } from './pool.ts';
 import type { DispatcherCalls, WorkerCalls, WorkerState } from './protocol.ts';
 import { UNREPORTED } from './shared-state.ts';
 
-type Report<Type> = Extract<ServerReport, { readonly type: Type }>;
+const SCRIPT = new URL('../apiserver-main.js', import.meta.url);
 
-/** What the dispatcher knows about one process of a worker. */
-export class WorkerProcess implements WorkerLoad {
+interface ProcessOptions {
+  emit(event: ProcessEvent): void;
+  serve(worker: WorkerProcess): Handlers<DispatcherCalls>;
+  /** Passes the process's link to the member, and sends it its assignment. */
+  assign(worker: WorkerProcess, link: Socket): Promise<void>;
+}
+
+/** One API-server process, and its load as the dispatcher knows it. */
+export class WorkerProcess implements PooledProcess, WorkerLoad {
   readonly index: number;
   readonly call: Caller<WorkerCalls>;
   state = UNREPORTED;
   connections = 0;
   busyShare = 0;
-  /** Whether it may get connections. */
-  isListening = false;
-  /** Whether it has ever passed its readiness checks. */
-  isProven = false;
-  /** Whether it has completed its start. */
-  hasStarted = false;
-  /** Its latest reports. It reports its health once it has completed its start. */
-  listening: Report<'listening'> | undefined;
-  health: Report<'health'> | undefined;
-  /** Why the dispatcher has killed it, or how it has exited. */
-  endReason: string | undefined;
-  readonly #child: ChildProcess;
+  readonly #child: ChildProcess = spawnPart(SCRIPT, { pipes: 1, serialization: 'advanced' });
+  readonly #emit: ProcessOptions['emit'];
+  /** Loading the code blocks the event loop, for long on a starved machine. */
+  #isLoading = true;
   #reportedMs = performance.now();
 
-  constructor(index: number, child: ChildProcess, serve: (worker: WorkerProcess) => Handlers<DispatcherCalls>) {
-    [this.index, this.#child] = [index, child];
+  /** Starts the process. Errors: those that spawn() throws, such as ENOMEM. */
+  constructor(index: number, { emit, serve, assign }: ProcessOptions) {
+    const child = this.#child;
+    this.index = index;
+    this.#emit = emit;
     this.call = openChannel<DispatcherCalls, WorkerCalls>(child, serve(this));
-    // Loading the code blocks the event loop, for long on a starved machine.
-    const heartbeats = (): number => (this.health === undefined ? PROCESS_LIMITS : WORKER_LIMITS).silentHeartbeats;
-    killIfHung(child, () => this.kill('it stopped responding'), heartbeats);
+    void waitForExit(child).then(({ how }) => emit({ type: 'exited', how }));
+    if (child.pid === undefined) return;
+    const heartbeats = (): number => (this.#isLoading ? PROCESS_LIMITS : WORKER_LIMITS).silentHeartbeats;
+    killIfHung(child, () => emit({ type: 'hangs' }), heartbeats);
+    child.on('message', (report: ServerReport | typeof HEARTBEAT) => {
+      if (report === HEARTBEAT || isCallMessage(report)) return;
+      if (report.type === 'health') this.#isLoading = false;
+      emit({ type: 'reports', report });
+    });
+    assign(this, child.stdio[FIRST_PIPE] as Socket).catch((error: unknown) =>
+      emit({ type: 'reports', report: { type: 'failed', ...causeOf(error) } }),
+    );
   }
 
   get isSilent(): boolean {
     return performance.now() - this.#reportedMs > WORKER_LIMITS.silentMs;
   }
 
-  get isHealthy(): boolean {
-    return this.health !== undefined && this.health.problem === undefined;
-  }
-
   send(message: Assignment | MemberState): void {
-    this.#child.send(message, () => undefined);
+    if (this.#child.connected) this.#child.send(message, () => undefined);
   }
 
-  kill(reason: string): void {
-    this.endReason ??= reason;
-    this.#child.kill('SIGKILL');
+  retire(): void {
+    this.call('retire', null).then(
+      () => this.#emit({ type: 'retired' }),
+      () => undefined,
+    );
+  }
+
+  signal(signal: Signal): void {
+    if (this.#child.pid !== undefined) this.#child.kill(signal);
   }
 
   /** Passes a connection, which is lost if the process exits meanwhile. */
@@ -69,7 +86,9 @@ export class WorkerProcess implements WorkerLoad {
     const share = Math.min(1, (state.busyMs - this.state.busyMs) / elapsedMs);
     const weight = 1 - 2 ** (-elapsedMs / WORKER_LIMITS.halfLifeMs);
     // The start says nothing about the later load.
-    if (this.health !== undefined) this.busyShare += weight * (share - this.busyShare);
-    [this.state, this.connections, this.#reportedMs] = [state, state.connections, performance.now()];
+    if (!this.#isLoading) this.busyShare += weight * (share - this.busyShare);
+    this.state = state;
+    this.connections = state.connections;
+    this.#reportedMs = performance.now();
   }
 }

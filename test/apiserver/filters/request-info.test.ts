@@ -128,17 +128,16 @@ describe('filters', () => {
   for (const [text, ms] of durations)
     it(`reads the duration ${JSON.stringify(text)}`, () => assert.equal(goDurationMs(text), ms));
 
-  it('counts requests in flight and rejects the excess', () => {
+  it('counts requests in flight and rejects the excess', async () => {
     const inFlight = new InFlight({ maxReads: 1, maxWrites: 1 });
-    const leave = inFlight.enter('get');
-    assert.throws(() => inFlight.enter('list'), { code: 429 });
-    const done = inFlight.enter('create');
-    assert.throws(() => inFlight.enter('delete'), { code: 429 });
-    leave();
-    leave();
-    assert.equal(inFlight.reads, 0);
-    inFlight.enter('list');
-    done();
+    const enter = (method: string, isHeartbeat = false) =>
+      inFlight.enter({ ...parseRequest(method, '/api/v1/nodes/a', new URLSearchParams()), charge: { isHeartbeat } });
+    const leave = await enter('GET');
+    const later = [await enter('GET'), await enter('PUT'), await enter('DELETE')];
+    const heartbeats = [await enter('PUT', true), await enter('PUT', true)];
+    assert.deepEqual([...later, ...heartbeats].map(Boolean), [false, true, false, true, false]);
+    leave?.();
+    assert.deepEqual([inFlight.reads, inFlight.writes], [0, 2]);
   });
 
   it('drops repeated warnings and truncates long ones', () => {

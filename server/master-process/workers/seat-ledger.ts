@@ -1,0 +1,83 @@
+import type { LevelGrant } from '../../../apiserver/filters/fairness/priority-level.ts';
+import type { LevelClaim, SeatClaim, SeatGrant } from '../../../apiserver/filters/fairness/seat-claims.ts';
+
+/**
+ * Grants a master's seats to its processes. Levels get the seats that they would have in one process, and a level's
+ * seats follow its flows. A seat is granted again only after its holder has reported it free.
+ */
+export class SeatLedger {
+  /** The latest claims of each process. Their `held` includes the response. */
+  readonly #claims = new Map<object, ReadonlyMap<string, LevelClaim>>();
+
+  grant(process: object, { total, levels }: SeatClaim): SeatGrant {
+    const own = new Map(levels);
+    this.#claims.set(process, own);
+    const shares = divide(total, [...levels.keys()], (name) => {
+      const { nominal, least, most } = (levels.get(name) as LevelClaim).limits;
+      return { least, most: Math.min(most, this.#sum(name, 'wanted')), weight: Math.max(1, nominal) };
+    });
+    const grants = new Map<string, LevelGrant>();
+    for (const [name, claim] of levels) {
+      const { seats: fair, spread } = shareOf(claim, this.#claimsOf(name), shares.get(name) ?? 0);
+      const free = this.#limitNow(name, claim, { total, levels }) - this.#sum(name, 'held');
+      // Beyond the limit, all would otherwise give up the same excess.
+      const seats = Math.min(fair, claim.held + Math.max(0, free));
+      own.set(name, { ...claim, held: Math.max(claim.held, seats) });
+      grants.set(name, { seats, spread });
+    }
+    return grants;
+  }
+
+  /** Frees the seats of the processes that have exited. */
+  keepOnly(running: readonly object[]): void {
+    for (const process of this.#claims.keys()) if (!running.includes(process)) this.#claims.delete(process);
+  }
+
+  /** Returns the seats that the other levels leave to one. */
+  #limitNow(name: string, { limits }: LevelClaim, { total, levels }: SeatClaim): number {
+    let left = total;
+    for (const [other, claim] of levels)
+      if (other !== name) left -= Math.max(claim.limits.least, this.#sum(other, 'held'));
+    return Math.max(limits.least, Math.min(limits.most, left));
+  }
+
+  #sum(name: string, field: 'held' | 'wanted'): number {
+    return this.#claimsOf(name).reduce((sum, claim) => sum + claim[field], 0);
+  }
+
+  #claimsOf(name: string): readonly LevelClaim[] {
+    return [...this.#claims.values()].flatMap((levels) => levels.get(name) ?? []);
+  }
+}
+
+/** Returns one claim's part of a level's seats. Each waiting flow has the same weight, however many processes it uses. */
+function shareOf(own: LevelClaim, all: readonly LevelClaim[], seats: number): LevelGrant {
+  const spread = new Map<string, number>();
+  for (const flow of all.flatMap(({ flows }) => flows)) spread.set(flow, (spread.get(flow) ?? 0) + 1);
+  const parts = divide(seats, all, ({ wanted, flows }) => ({
+    least: 0,
+    most: wanted,
+    weight: flows.reduce((sum, flow) => sum + 1 / (spread.get(flow) ?? 1), 0) || 1,
+  }));
+  return { seats: parts.get(own) ?? 0, spread };
+}
+
+interface Demand {
+  readonly least: number;
+  readonly most: number;
+  readonly weight: number;
+}
+
+/** Gives each party its `least`, and each further seat to the one with the fewest for its weight. */
+function divide<T>(seats: number, parties: readonly T[], demandOf: (party: T) => Demand): ReadonlyMap<T, number> {
+  const parts = parties.map((party) => {
+    const { least, most, weight } = demandOf(party);
+    return { party, most, weight, given: least };
+  });
+  for (let left = parts.reduce((rest, { given }) => rest - given, seats); left > 0; left--) {
+    const wanting = parts.filter(({ given, most }) => given < most);
+    if (wanting.length === 0) break;
+    wanting.reduce((a, b) => (b.given / b.weight < a.given / a.weight ? b : a)).given++;
+  }
+  return new Map(parts.map(({ party, given }) => [party, given]));
+}
