@@ -6,7 +6,7 @@
 #   clients.sh --env    prints the variables that name each program
 # A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together. A released suite
 # fixes the versions of its packages, except that of Chromium. `PACKAGE=VERSION` rejects any other upstream version.
-# Debian deletes replaced packages from sid, so its rows name only the minor version.
+# Debian deletes replaced packages from sid, so its rows name no patch version.
 # shellcheck disable=SC2086,SC2116 # Lists of packages are split into words, and echo joins their lines.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -53,6 +53,8 @@ postgres|bookworm|$(echo $postgres)
 ruby|bookworm|$(echo $ruby)
 chromium|bookworm|$(echo $chromium)
 node|bookworm|$(echo $node)
+containerd|sid|containerd=2
+registry|bookworm|docker-registry
 haproxy|bookworm|$(echo $haproxy)
 prometheus|bookworm|prometheus"
 
@@ -139,6 +141,7 @@ from_npm npm 'etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1
 from_npm jest jest@30.5.2
 from_conda conda 'minio-server=2025.01.20.14.49.07 kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3'
 from_conda helm kubernetes-helm=4.2.0
+from_conda runc runc=1.4.1
 from_conda rclone rclone=1.73.3
 from_conda argocd 'argocd-cli=3.4.3 redis-server=8.8.0'
 if [ -e "$cache/conda/.done" ] && [ "$EUID" = 0 ]; then bash test/conformance/machines/root.sh "$cache" "$mirror"; fi

@@ -6,6 +6,9 @@ export type MachineName = keyof typeof ADDRESSES;
 
 /** The address of the bridge, from which nothing is routed further. */
 export const OUTSIDE = '10.0.0.254';
+/** It serves the images of all registries. */
+export const REGISTRY = `${OUTSIDE}:5000`;
+export const CONTAINERD_DROP_IN = '/etc/containerd/conf.d/container.toml';
 export const CNI_CONFIG = '/etc/cni/net.d/50-routed.conflist';
 
 /** The kubelet's unit, as kubeadm expects it from Kubernetes' packages. */
@@ -36,17 +39,27 @@ imageGCHighThresholdPercent: 100
 evictionHard: {memory.available: "0%", nodefs.available: "0%", imagefs.available: "0%"}
 `;
 
-const CONTAINERD_DROP_IN = `version = 2
-[plugins."io.containerd.grpc.v1.cri"]
-  sandbox_image = "localhost/pause:1"
-  disable_cgroup = true
+/** Returns containerd's settings for a machine in a container. Only those of version 2 turn on `certs.d` themselves. */
+export function containerdDropIn(version: 2 | 3): string {
+  const plugin = `plugins."io.containerd.${version === 2 ? 'grpc.v1.cri' : 'cri.v1.runtime'}"`;
+  return `version = ${version}
+[${plugin}]
   disable_apparmor = true
   restrict_oom_score_adj = true
+  ${version === 2 ? 'registry = { config_path = "/etc/containerd/certs.d" }' : ''}
+[${plugin}.containerd.runtimes.runc]
+  runtime_type = "io.containerd.runc.v2"
+  options = { SystemdCgroup = false, NoNewKeyring = true, BinaryName = "/usr/libexec/runc-without-limits" }
 `;
+}
 
-const IMPORT_IMAGES = `[Service]
-TimeoutStartSec=300
-ExecStartPost=sh -c '[ -e /var/lib/imported ] || { ctr -n k8s.io image import /srv/images.tar && touch /var/lib/imported; }'
+/** Without cgroup controllers, runc cannot apply a container's limits. */
+const RUNC_WITHOUT_LIMITS = `#!/bin/sh
+for word; do
+  [ "$last" != --bundle ] || { jq 'del(.linux.resources)' "$word/config.json" > "$word/new" && mv "$word/new" "$word/config.json"; }
+  last=$word
+done
+exec runc "$@"
 `;
 
 /** Returns the contents of a machine's files by path. */
@@ -62,11 +75,12 @@ export function filesOf(name: MachineName): Readonly<Record<string, string>> {
     '/etc/systemd/system.conf.d/test.conf': '[Manager]\nDefaultEnvironment=AWS_EC2_METADATA_DISABLED=true\n',
     '/etc/systemd/system/link.service': linkUnit(address),
     '/etc/systemd/system/multi-user.target.d/link.conf': '[Unit]\nWants=link.service\n',
-    '/etc/systemd/system/containerd.service.d/images.conf': IMPORT_IMAGES,
+    '/etc/containerd/certs.d/_default/hosts.toml': `server = "http://${REGISTRY}"\n`,
+    '/usr/libexec/runc-without-limits': RUNC_WITHOUT_LIMITS,
     '/usr/lib/systemd/system/kubelet.service': KUBELET_UNIT,
     '/etc/kubernetes/manifests/.kubelet-keep': '',
     '/etc/kubernetes/kubelet.conf.d/50-container.conf': KUBELET_DROP_IN,
-    '/etc/containerd/conf.d/container.toml': CONTAINERD_DROP_IN,
+    [CONTAINERD_DROP_IN]: containerdDropIn(2),
     [CNI_CONFIG]: JSON.stringify({ cniVersion: '1.0.0', name: 'routed', plugins }),
   };
 }

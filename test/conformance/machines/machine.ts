@@ -71,7 +71,15 @@ export class SystemdMachine {
     const cgroup = join(this.#rack.cgroup, this.#port);
     await mkdir(cgroup);
     const script = 'echo $$ > "$0/cgroup.procs" && exec unshare --mount-proc --cgroup --pid --kill-child bash "$@"';
-    const container = outside.start('sh', ['-c', script, cgroup, BOOT, clientAt('machine/root'), this.#folder, shared]);
+    const container = outside.start('sh', [
+      '-c',
+      script,
+      cgroup,
+      BOOT,
+      clientAt('machines/root'),
+      this.#folder,
+      shared,
+    ]);
     this.#container = container;
     const wait = { timeoutMs: 120_000, everyMs: 200, about: () => container.output() + container.errors() };
     this.#init = await eventually(`systemd on ${this.name}`, () => findInit(container.pid), wait);
@@ -121,9 +129,9 @@ export class SystemdMachine {
     for (const name of ['work', 'containerd']) await mkdir(join(this.#folder, name), { recursive: true });
     for (const [path, text] of Object.entries(filesOf(this.name))) {
       await mkdir(join(this.#folder, 'upper', dirname(path)), { recursive: true });
-      await writeFile(join(this.#folder, 'upper', path), text);
+      await writeFile(join(this.#folder, 'upper', path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
     }
-    await output(run('chown', ['-R', `--reference=${clientAt('machine/root')}`, this.#folder]));
+    await output(run('chown', ['-R', `--reference=${clientAt('machines/root')}`, this.#folder]));
   }
 }
 

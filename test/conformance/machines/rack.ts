@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../kit/cluster.ts';
 import { createNetwork } from '../../kit/hosts.ts';
 import { eventually, output, readProc, run } from '../../kit/process.ts';
 import { type MachineName, OUTSIDE } from './files.ts';
-import { writeImages } from './images.ts';
+import { startRegistry } from './images.ts';
 import { type Rack, SystemdMachine } from './machine.ts';
 
 /** Machines on one bridge, in a network namespace without a route out. */
@@ -34,7 +34,7 @@ export async function bootMachines(names: readonly MachineName[]): Promise<Machi
     await output(rack.outside.run('ip', ['address', 'add', `${OUTSIDE}/24`, 'dev', 'hub']));
     // Otherwise the bridge takes the address of a port, and changes it when a machine leaves.
     await output(rack.outside.run('ip', ['link', 'set', 'hub', 'address', '02:00:00:00:00:fe']));
-    await Promise.all([writeImages(rack.shared), ...all.map((machine) => machine.powerOn())]);
+    await Promise.all([startRegistry(rack), ...all.map((machine) => machine.powerOn())]);
   } catch (error) {
     await close();
     throw error;

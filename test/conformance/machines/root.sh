@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Builds the root file system of the test machines in CLIENTS/machine: Debian 12 with systemd, containerd, the kubelet,
+# Builds the root file system of the test machines in CLIENTS/machines: Debian 12 with systemd, containerd 2, the kubelet,
 # and one layer for all images. clients.sh calls it; a second run does nothing. It installs debootstrap if necessary.
 # Usage, as root: root.sh CLIENTS MIRROR
 set -euo pipefail
 cache=$1 mirror=$2
 packages=systemd,systemd-sysv,systemd-container,dbus,sudo,adduser,iproute2,iptables,conntrack,runc,containerd
-packages+=,containernetworking-plugins,libatomic1,busybox-static,curl,ca-certificates,procps
-target=$cache/machine root=$cache/machine/root layer=$cache/machine/layer
-stamp="1 $packages $(cat "$cache/conda/.done")"
+packages+=,containernetworking-plugins,libatomic1,busybox-static,curl,ca-certificates,procps,jq
+target=$cache/machines root=$cache/machines/root layer=$cache/machines/layer
+stamp="1 $packages $(cat "$cache"/{conda,containerd,runc}/.done)"
 [ "$(cat "$target/.done" 2>/dev/null)" != "$stamp" ] || exit 0
 
 echo 'clients: building the root of the test machines' >&2
@@ -28,6 +28,9 @@ chroot "$root" useradd --create-home --shell /bin/bash admin
 
 # The programs are where upstream's packages put them, and containerd is neither configured nor enabled.
 cp "$cache"/conda/bin/{kubelet,kubeadm,kubectl} "$root/usr/bin/"
+cp "$cache"/containerd/usr/bin/{containerd,containerd-shim-runc-v2,ctr} "$root/usr/bin/"
+cp "$cache/runc/bin/runc" "$root/usr/sbin/"
+cp "$cache/runc/lib/libseccomp.so.2" "$root"/usr/lib/*-linux-gnu/
 mkdir -p "$root/opt/cni" && cp -al "$root/usr/lib/cni" "$root/opt/cni/bin"
 rm "$root"/etc/{containerd/config.toml,systemd/system/multi-user.target.wants/containerd.service}
 

@@ -57,7 +57,7 @@ test('a setup that loses power twice is finished by repeating it', async () => {
 });
 
 test('missing programs are reported, and installed from a mirror', async () => {
-  const [root, mirror] = [clientAt('machine/root'), join(machines.folder, 'mirror')];
+  const [root, mirror] = [clientAt('machines/root'), join(machines.folder, 'mirror')];
   const args = ['test/conformance/machines/mirror.sh', root, mirror, CONTAINERD_VERSION, '1.34'];
   await output(run('bash', args, { input: KUBELET_UNIT, timeoutMs: 600_000 }));
   machines.outside.start(join(root, 'bin/busybox'), ['httpd', '-f', '-p', `${OUTSIDE}:80`, '-h', mirror]);
