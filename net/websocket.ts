@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { Cancellation, type CancelSignal } from '../base/cancel.ts';
+import { divertMessages, type OnPiece } from './websocket-pieces.ts';
 
 export interface WebSocketOptions {
   /** The client's Sec-WebSocket-Key. The caller has validated the handshake. */
@@ -52,6 +53,16 @@ export function acceptWebSocket(socket: Duplex, options: WebSocketOptions): WebS
   server.handleUpgrade(VALID_REQUEST, socket, options.head, (webSocket) => {
     connection = new WebSocketConnection(webSocket, socket, options);
   });
+  return connection;
+}
+
+/** Like `acceptWebSocket`, but holds no message in memory: `onPiece` gets its bytes as they arrive. */
+export function acceptStreamingWebSocket(
+  socket: Duplex,
+  options: Omit<WebSocketOptions, 'onMessage'> & { readonly onPiece: OnPiece },
+): WebSocketConnection | undefined {
+  const control = divertMessages(socket, options.head, { ...options, onFault: (code) => connection?.fail(code) });
+  const connection = acceptWebSocket(control, { ...options, head: Buffer.alloc(0), onMessage: () => undefined });
   return connection;
 }
 
@@ -121,6 +132,18 @@ export class WebSocketConnection {
     // The timeout must not cut off a slow client that is still reading: it starts when the queue is empty.
     if (this.#socket.writable && this.#socket.writableLength > 0) this.#socket.write(Buffer.alloc(0), close);
     else close();
+  }
+
+  /** Closes the connection because the client has violated the protocol. */
+  fail(code: number): void {
+    this.#webSocket.close(code);
+    this.#socket.end();
+    this.#closed.abort();
+  }
+
+  /** Sends a pong, which needs no answer. While nothing is read, only a failed write shows that the client has left. */
+  probe(): void {
+    if (this.#webSocket.readyState === this.#webSocket.OPEN && !this.#isFull) this.#webSocket.pong();
   }
 
   /** Ends the connection at once, without a close frame. */

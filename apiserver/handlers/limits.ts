@@ -11,6 +11,8 @@ export const HANDLER_LIMITS = {
   chunkBytes: 128 * 1024,
   /** The memory for the protobuf and table rows of listed objects. Beyond it, each list derives them again. */
   formCacheBytes: 128 * 1024 * 1024,
+  /** That memory is at most this part of the server's limit. A master's processes divide it. */
+  formCacheShare: 1 / 16,
   /** That memory is released this long after its first use. */
   formCacheLifetimeMs: 120_000,
   /** How long a read with a resourceVersion waits for the cache. Source: cacher blockTimeout. */
@@ -41,6 +43,8 @@ export const HANDLER_LIMITS = {
   /** A translated WebSocket is closed after a longer message or silence. Source: x/net/websocket, apiserver util/proxy. */
   maxStreamMessageBytes: 32 * 1024 * 1024,
   streamIdleMs: 4 * 3_600_000,
+  /** While the kubelet takes no input, its client is probed this often. The stream ends if that has left. */
+  stalledInputMs: 5_000,
   /** A longer status of `exec`, which may quote the command, is replaced with an error. */
   maxCommandStatusBytes: 1024 * 1024,
   /** How long a kubelet or a Pod may take to accept a connection. */

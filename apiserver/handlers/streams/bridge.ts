@@ -1,6 +1,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Received } from '../../../net/http-response.ts';
+import type { OnPiece } from '../../../net/websocket-pieces.ts';
 import { HANDLER_LIMITS } from '../limits.ts';
 import type { Reply } from '../reply.ts';
 
@@ -9,8 +10,8 @@ export type Upgraded = NonNullable<Received['upgraded']>;
 
 /** The other end of a client's WebSocket. */
 export interface Relay {
-  /** Takes a message of the client, from which nothing more is read until it resolves. It never rejects. */
-  readonly receive: (message: Buffer) => Promise<void>;
+  /** Takes a piece of a message. Nothing more is read from the client until it resolves. It never rejects. */
+  readonly receive: (...piece: Parameters<OnPiece>) => Promise<void>;
   /** The messages for the client, which are requested as it reads. The WebSocket is closed after the last one. */
   readonly messages: AsyncIterable<Buffer> | Iterable<Buffer>;
 }
@@ -21,10 +22,15 @@ export async function bridge(
   start: () => Relay,
   server?: Duplex,
 ): Promise<Reply> {
-  const { acceptWebSocket } = await import('../../../net/websocket.ts');
+  const { acceptStreamingWebSocket } = await import('../../../net/websocket.ts');
   const open = async (client: Duplex, head: Buffer): Promise<void> => {
     let received = Promise.resolve();
-    const webSocket = acceptWebSocket(client, {
+    let isStalled = false;
+    const probe = (): void => {
+      isStalled = true;
+      webSocket?.probe();
+    };
+    const webSocket = acceptStreamingWebSocket(client, {
       key,
       head,
       headers: { 'sec-websocket-protocol': protocol ?? [] },
@@ -32,10 +38,13 @@ export async function bridge(
       highWaterBytes: 0,
       // A slow client still has output to read before it sees the close frame.
       closeTimeoutMs: HANDLER_LIMITS.tunnelFlushIdleMs,
-      onMessage: (message): void => {
+      onPiece: (piece, position): void => {
         webSocket?.pause();
         const done = received.then(async (): Promise<void> => {
-          await relay.receive(message);
+          const probes = setInterval(probe, HANDLER_LIMITS.stalledInputMs).unref();
+          await relay.receive(piece, position);
+          clearInterval(probes);
+          isStalled = false;
           if (received === done) webSocket?.resume();
         });
         received = done;
@@ -45,6 +54,7 @@ export async function bridge(
     const relay = start();
     limitIdleTime(client, HANDLER_LIMITS.streamIdleMs);
     webSocket.closed.addEventListener('abort', () => {
+      if (isStalled) server?.destroy();
       limitIdleTime(server, HANDLER_LIMITS.tunnelFlushIdleMs);
       void received.then(() => server?.end(() => server.destroy()));
     });

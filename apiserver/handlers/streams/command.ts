@@ -24,10 +24,15 @@ export const streamsOf = (query: URLSearchParams): readonly Stream[] => {
 /** Connects each channel of a WebSocket to a SPDY stream. Messages for other channels are ignored. */
 export function relayCommand({ socket, head }: Upgraded, streams: readonly Stream[]): Relay {
   const spdy = new SpdyClient(socket, streams);
-  const receive = async (message: Buffer): Promise<void> => {
-    const isClose = message[0] === CHANNEL.close;
-    const name = INPUTS.find((one) => CHANNEL[one] === message[isClose ? 1 : 0]);
-    if (name !== undefined) await (isClose ? spdy.end(name) : spdy.write(name, message.subarray(1)));
+  let channel: number | undefined;
+  const receive: Relay['receive'] = async (piece, { isFirst }) => {
+    if (isFirst) channel = piece[0];
+    const data = piece.subarray(isFirst ? 1 : 0);
+    if (data.length === 0) return;
+    const isClose = channel === CHANNEL.close;
+    const name = INPUTS.find((one) => CHANNEL[one] === (isClose ? data[0] : channel));
+    if (isClose) channel = undefined;
+    if (name !== undefined) await (isClose ? spdy.end(name) : spdy.write(name, data));
   };
   return { receive, messages: outputOf(spdy.read(head), streams) };
 }

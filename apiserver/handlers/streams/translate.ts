@@ -48,8 +48,8 @@ async function forwardPorts(call: ResourceCall, kubelet: Destination, versions: 
   if (upgraded === undefined) return notUpgraded(response);
   const { socket } = upgraded;
   const version = versions.find((one) => one === response.headers[VERSION_HEADER]);
-  const receive = async (message: Buffer): Promise<void> => {
-    if (socket.writable) await new Promise((resolve) => socket.write(message, resolve));
+  const receive = async (piece: Buffer): Promise<void> => {
+    if (socket.writable) await new Promise((resolve) => socket.write(piece, resolve));
   };
   return bridge(
     { key, protocol: version && `${SPDY}+${version}` },

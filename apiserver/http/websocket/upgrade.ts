@@ -59,7 +59,7 @@ async function exchange(
   socket.on('error', () => socket.destroy());
   socket.on('close', () => gone.abort());
   // Most servers never get such a request.
-  const { acceptWebSocket } = await import('../../../net/websocket.ts');
+  const { acceptStreamingWebSocket } = await import('../../../net/websocket.ts');
   const protocols = protocolsOf(request.headers);
   const reply =
     protocols === undefined
@@ -82,7 +82,7 @@ async function exchange(
       gone,
     );
   }
-  const webSocket = acceptWebSocket(socket, {
+  const webSocket = acceptStreamingWebSocket(socket, {
     key,
     head,
     headers: { ...others, 'sec-websocket-protocol': names },
@@ -90,7 +90,7 @@ async function exchange(
     highWaterBytes: HTTP_LIMITS.writeHighWaterBytes,
     keepAlive: { intervalMs: WEBSOCKET_LIMITS.pingIntervalMs, timeoutMs: WEBSOCKET_LIMITS.pongTimeoutMs },
     // Messages from the client are ignored. Source: wsstream.IgnoreReceives.
-    onMessage: () => undefined,
+    onPiece: () => undefined,
   });
   if (webSocket === undefined) return;
   await reply.run(isLog ? logSink(webSocket, names[0]) : eventSink(webSocket, String(contentType)));
