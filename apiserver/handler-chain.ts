@@ -61,7 +61,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       ...(server.interceptor === undefined ? [] : [server.interceptor]),
       chargedRequests(server),
       server.limit,
-      limitUnsent,
+      limitUnsent(server),
       deadline(server),
       authorization(server),
     ],

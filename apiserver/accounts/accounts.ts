@@ -69,6 +69,7 @@ export class Accounts {
   readonly resources = new UsageTable();
   /** The memory that one account's requests and watches may hold. */
   readonly maxHeldBytes: number;
+  readonly maxUnsentBytes: number;
   readonly maxBodyBytes: number;
   /** Its rows are named `RESOURCE USER`. */
   readonly #callers = new UsageTable();
@@ -90,13 +91,14 @@ export class Accounts {
       readonly busyMs?: (() => number) | undefined;
     } = {},
   ) {
-    const { limitBytes = Number.POSITIVE_INFINITY, busyMs = () => 0, workers = 1 } = host;
+    const { limitBytes = ACCOUNT_LIMITS.assumedLimitBytes, busyMs = () => 0, workers = 1 } = host;
     this.#workers = workers;
     this.scheduler = new Scheduler(clock);
     this.arrivals = new Arrivals(clock);
     this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.scheduler.running };
-    this.maxHeldBytes = Math.min(ACCOUNT_LIMITS.maxHeldBytes, ACCOUNT_LIMITS.heldShare * limitBytes);
-    this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes) / workers;
+    this.maxHeldBytes = ACCOUNT_LIMITS.heldShare * limitBytes;
+    this.maxUnsentBytes = ACCOUNT_LIMITS.unsentShare * limitBytes;
+    this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes);
     this.#busyMs = busyMs;
     const start = { atMs: clock.nowMs(), busyMs: busyMs() };
     this.#periods = [start, start];

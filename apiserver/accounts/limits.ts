@@ -52,16 +52,24 @@ export const ARRIVAL_LIMITS = {
 
 /** Limits on the memory of one account. */
 export const ACCOUNT_LIMITS = {
-  /** Requests and watches of an account may hold this part of the server's memory limit, and at most `maxHeldBytes`. */
+  /** The memory limit of a server that is not given one. */
+  assumedLimitBytes: 2048 * MIB,
+  /** Requests, watches and streams of an account may hold this part of the server's memory limit. */
   heldShare: 1 / 8,
-  maxHeldBytes: 256 * MIB,
-  /** The same for large bodies, of which further ones wait, and for large headers that wait to be parsed. */
+  /** The same for its unread responses, beyond which large reads get 429. */
+  unsentShare: 1 / 8,
+  /**
+   * The same for large bodies, of which further ones wait, and for large headers that wait to be parsed. It applies to
+   * each process, because more would only wait for its thread. Their sum counts as held.
+   */
   bodyShare: 1 / 32,
   maxBodyBytes: 16 * MIB,
   /** Estimates of the memory of a request and of a watch, and per character of headers. */
   requestBytes: 4 * KIB,
   watchBytes: 8 * KIB,
   bytesPerHeadChar: 2,
+  /** A stream to another server has two connections, each with its TLS state and buffers in both directions. */
+  streamBytes: 256 * KIB,
   /** A parsed selector takes at most the smaller of these two: many short keys, or long sets of values. */
   selector: { bytesPerKeyChar: 110, keysBytes: 64 * KIB, bytesPerValueChar: 20 },
   /** While memory is short, an account may hold only this part of its limit. */

@@ -20,7 +20,7 @@ import type { Fairness } from '../filters/fairness/fairness.ts';
 import { readOnlyCopy } from '../filters/read-only-copy.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
-import { FormCache } from '../handlers/form-cache.ts';
+import { FormCache, formCacheBytes } from '../handlers/form-cache.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { OpenApi } from '../openapi/open-api.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -84,7 +84,11 @@ export function buildRequestHandler(
   // Every watch listens, which is too many for an AbortSignal.
   const endOfWatches = new Cancellation();
   stopping.addEventListener('abort', () => endOfWatches.abort());
-  const formCache = new FormCache(clock, endOfWatches);
+  const formCache = new FormCache(
+    clock,
+    endOfWatches,
+    formCacheBytes(settings.host?.memory().limitBytes, settings.worker?.count),
+  );
   const indicators = new HealthIndicators();
   const own = { usage, metrics: () => register.metrics(), indicators: () => indicators.registry.metrics() };
   const reports = settings.worker?.share(own, accounts) ?? own;

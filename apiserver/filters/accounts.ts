@@ -105,12 +105,14 @@ function isEssential({ route, user }: Exchange, { isSmall }: { readonly isSmall:
 }
 
 /** Estimates the memory that a request holds apart from a large body and its response. */
-function memoryOf({ request, info }: Exchange, sentBytes: number): number {
+function memoryOf({ request, info, route, isLongRunning }: Exchange, sentBytes: number): number {
   const { requestBytes, watchBytes, bytesPerHeadChar, selector, smallRequestBytes } = ACCOUNT_LIMITS;
   const chars = info.labelSelector.length + info.fieldSelector.length;
   const hasBody = request.method !== 'GET' && request.method !== 'HEAD';
   const bodyBytes = Number(request.headers['content-length'] ?? (hasBody ? smallRequestBytes : 0));
+  const isStream = isLongRunning && (route.type === 'connect' || route.type === 'aggregated');
   return (
+    (isStream ? ACCOUNT_LIMITS.streamBytes : 0) +
     (info.verb === 'watch' ? watchBytes : requestBytes) +
     bytesPerHeadChar * sentBytes +
     Math.min(selector.bytesPerKeyChar * chars, selector.keysBytes + selector.bytesPerValueChar * chars) +

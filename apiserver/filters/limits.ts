@@ -11,12 +11,10 @@ export const FILTER_LIMITS = {
   requestTimeoutMs: 60_000,
   /** Query timeout= can only shorten it. */
   minTimeoutMs: 1,
-  /** Once the unsent responses of one user occupy this much memory, further large reads get 429. */
-  maxUnsentBytes: 256 * 1024 * 1024,
-  /** The same for writes, which get 504. It is higher, because they have taken effect. */
-  maxUnsentBytesForWrites: 384 * 1024 * 1024,
-  /** The most that one response counts, so that a single long list does not exclude all others. */
-  maxCountedBytes: 64 * 1024 * 1024,
+  /** Writes get 504 at this multiple of a user's limit on unsent responses. It is higher, because they have taken effect. */
+  unsentFactorForWrites: 1.5,
+  /** The largest part of that limit that one response counts, so that a single long list does not exclude all others. */
+  maxCountedShare: 1 / 4,
   /** The least that a watch counts while its socket is full. */
   fullSocketBytes: 128 * 1024,
   /** Smaller responses are neither counted nor rejected. */
@@ -30,8 +28,5 @@ export const FILTER_LIMITS = {
   maxImpersonatedValues: 4_096,
 } as const;
 
-assert(
-  FILTER_LIMITS.maxUnsentBytes + FILTER_LIMITS.maxCountedBytes < FILTER_LIMITS.maxUnsentBytesForWrites,
-  'reads leave memory for writes',
-);
+assert(1 + FILTER_LIMITS.maxCountedShare < FILTER_LIMITS.unsentFactorForWrites, 'reads leave memory for writes');
 assert(FILTER_LIMITS.warningCutChars < FILTER_LIMITS.maxWarningChars, 'a cut warning must fit');

@@ -8,6 +8,10 @@ const OVERHEAD_BYTES = 160;
 /** Small values share buffers of this size. Those of Node's pool would retain unrelated data. */
 const SLAB_BYTES = 256 * 1024;
 
+/** Returns the budget of one of a master's processes. `limitBytes` is the server's memory limit. */
+export const formCacheBytes = (limitBytes = Number.POSITIVE_INFINITY, processes = 1): number =>
+  Math.min(HANDLER_LIMITS.formCacheBytes, HANDLER_LIMITS.formCacheShare * limitBytes) / processes;
+
 /** Equal keys stand for the same function of an object, and so for one type of value. */
 type FormKey = string | object;
 
@@ -28,7 +32,7 @@ export class FormCache {
   #slab = Buffer.alloc(0);
   #cancelExpiry: (() => void) | undefined;
 
-  constructor(clock: Clock, stopping: CancelSignal, budgetBytes: number = HANDLER_LIMITS.formCacheBytes) {
+  constructor(clock: Clock, stopping: CancelSignal, budgetBytes: number = formCacheBytes()) {
     this.#clock = clock;
     this.#budgetBytes = budgetBytes;
     whenAborted(stopping, () => {

@@ -59,8 +59,8 @@ export const HTTP_LIMITS = {
   initialWindowBytes: 64 * 1024,
   /** The parts of an HTTP/1.1 write are joined up to this mean size. For longer ones, the copy costs more than it saves. */
   joinedPartBytes: 16 * 1024,
-  /** Bytes in a socket's own queue above which writers wait. */
-  writeHighWaterBytes: 1024 * 1024,
+  /** Bytes in a socket's own queue above which writers wait. Their user is then charged for as many. */
+  writeHighWaterBytes: 128 * 1024,
   /** How long a stopping server waits for requests in flight. */
   drainTimeoutMs: 10_000,
   /** How long it leaves an idle HTTP/1.1 connection open for a request that may be on its way. */

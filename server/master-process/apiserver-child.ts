@@ -26,8 +26,8 @@ const DISPATCHER = new URL('./workers/dispatcher-main.js', import.meta.url);
 type Replace = NonNullable<ApiServerChild['replace']>;
 
 /** Creates the API server's process, which loads its code while the member starts. */
-export function preloadApiServer(setting: string): PreloadedApiServer {
-  const workers = countWorkers(setting, { cores: availableParallelism(), memoryBytes: memoryLimitBytes() });
+export function preloadApiServer(setting: string, quotaBytes: number): PreloadedApiServer {
+  const workers = countWorkers(setting, { cores: availableParallelism(), memoryBytes: memoryLimitBytes(), quotaBytes });
   const processes = new HeadStart(() => (workers > 1 ? spawnPart(DISPATCHER) : spawnPart(SCRIPT, { pipes: 1 })));
   return { discard: () => processes.discard(), supervise: (parent) => supervise(processes, parent, workers) };
 }

@@ -29,6 +29,17 @@ async function startLinked() {
 
 kvClientSuite('link to a member', startLinked);
 
+test('a page ends at its size, and any other Range is complete', TIMEOUT, async (t) => {
+  const { client, stop } = await startLinked();
+  t.after(stop);
+  const value = new Uint8Array(LINK_LIMITS.pageBytes / 4);
+  for (const key of 'abcde') await client.put({ ...EMPTY_PUT_REQUEST, key, value });
+  const request = { ...EMPTY_RANGE_REQUEST, key: 'a', rangeEnd: 'z', limit: 100 };
+  const { kvs, more, count } = await client.range(request, { isPage: true });
+  assert.deepEqual([kvs.length, more, count], [4, true, 5]);
+  assert.equal((await client.range(request)).kvs.length, 5);
+});
+
 test('a watch that is not read holds one window, delays no call, and loses nothing', TIMEOUT, async (t) => {
   const { client, socket, stop } = await startLinked();
   t.after(stop);

@@ -33,7 +33,8 @@ it('chooses the number of workers by the scarcer of cores and memory', () => {
     ['auto', 96, 512, 4],
     ['6', 1, 1, 6],
   ] as const)
-    assert.equal(countWorkers(setting, { cores, memoryBytes: gib * 2 ** 30 }), expected);
+    assert.equal(countWorkers(setting, { cores, memoryBytes: gib * 2 ** 30, quotaBytes: 0 }), expected);
+  assert.equal(countWorkers('auto', { cores: 8, memoryBytes: 31 * 2 ** 30, quotaBytes: 8 * 2 ** 30 }), 3);
 });
 
 /** Each client is the share of a thread that it needs. Returns the workers' clients once none moves any more. */

@@ -11,10 +11,11 @@ export interface WorkerLoad {
 /** Returns the number of workers for a value of --apiserver-workers. */
 export function countWorkers(
   setting: string,
-  machine: { readonly cores: number; readonly memoryBytes: number },
+  machine: { readonly cores: number; readonly memoryBytes: number; readonly quotaBytes: number },
 ): number {
   if (setting !== 'auto') return Number(setting);
-  const { cores, memoryBytes, maxWorkers } = WORKER_LIMITS.auto;
+  const { cores, spareBytes, minQuotaBytes, maxWorkers } = WORKER_LIMITS.auto;
+  const memoryBytes = Math.max(machine.quotaBytes, minQuotaBytes) + spareBytes;
   return Math.max(1, Math.floor(Math.min(machine.cores / cores, machine.memoryBytes / memoryBytes, maxWorkers)));
 }
 

@@ -2,8 +2,11 @@ const GIB = 1024 ** 3;
 
 /** The limits of an API server with several workers. */
 export const WORKER_LIMITS = {
-  /** `auto` starts one worker for so many cores and so much memory. Beyond `maxWorkers`, the member limits the writes. */
-  auto: { cores: 2, memoryBytes: 3.5 * GIB, maxWorkers: 4 },
+  /**
+   * `auto` starts one process for so many cores, and for the store's quota plus so much memory, because each may have to
+   * cache all Pods. A lower quota counts as `minQuotaBytes`. Beyond `maxWorkers`, the member limits the writes.
+   */
+  auto: { cores: 2, spareBytes: 1.5 * GIB, minQuotaBytes: 2 * GIB, maxWorkers: 4 },
   /** How often a worker exchanges its state with the dispatcher. */
   exchangeMs: 200,
   /**

@@ -61,7 +61,10 @@ export function masterPlacement({ host, runtime, notices, exitsWhenReady = false
     logNotices(opened.master.logger, notices);
     // Only a single process can take the port from a running kube-apiserver.
     const isAdopting = portTakerOf(opened.master.record, host) !== undefined;
-    const preloaded = runtime.preloadApiServer(isAdopting ? '1' : settings.get('apiserver-workers'));
+    const preloaded = runtime.preloadApiServer(
+      isAdopting ? '1' : settings.get('apiserver-workers'),
+      settings.get('quota-backend-bytes'),
+    );
     components.defer(() => preloaded.discard());
     const service = await runMaster(opened, { runtime, components, log, preloaded, exitsWhenReady });
     preloaded.discard(); // An adoption may hold the server back.

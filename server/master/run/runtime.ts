@@ -14,8 +14,8 @@ import type { MasterRecord } from '../state/directory.ts';
 /** The parts of a master that have sockets or processes of their own. `server/master-process` has the real ones. */
 export interface MasterRuntime extends MemberRuntime {
   createLogger(options: LogOptions, base: Readonly<Record<string, string>>): Logger;
-  /** Takes the value of --apiserver-workers. */
-  preloadApiServer(workers: string): PreloadedApiServer;
+  /** Takes the values of --apiserver-workers and --quota-backend-bytes. */
+  preloadApiServer(workers: string, quotaBytes: number): PreloadedApiServer;
   readonly runDrill: RunDrill;
   /** A real process loads this code only when it restores. */
   readonly restoreMaster: typeof restoreMaster;

@@ -23,6 +23,16 @@ function serve(accounts: Accounts, name: string, { isWatch = false } = {}): Requ
   return charge;
 }
 
+it("a user's memory grows with the machine, whatever the number of processes", () => {
+  for (const workers of [1, 4]) {
+    const { maxHeldBytes, maxUnsentBytes, maxBodyBytes } = new Accounts(new ManualClock(0), {
+      limitBytes: 2 ** 33,
+      workers,
+    });
+    assert.deepEqual([maxHeldBytes, maxUnsentBytes, maxBodyBytes], [2 ** 30, 2 ** 30, 2 ** 24]);
+  }
+});
+
 it('any number of users gives a bounded report, with the heaviest by name and the right totals', () => {
   const accounts = new Accounts(new ManualClock(0));
   const count = 2 * ACCOUNT_LIMITS.maxRows;

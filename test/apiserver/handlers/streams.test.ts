@@ -8,11 +8,14 @@ import { type Duplex, PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { WebSocket } from 'ws';
+import { ACCOUNT_LIMITS } from '../../../apiserver/accounts/limits.ts';
 import { CHANNEL, V4, V5 } from '../../../apiserver/handlers/streams/command.ts';
+import { USAGE_PATH, type UsageReport } from '../../../base/usage-report.ts';
 import { exitStatusOf } from '../../../fault-search/pod/exec.ts';
 import { type SpdyStream, serveSpdy } from '../../../fault-search/pod/spdy.ts';
 import { controlFrame, dataFrames, lastFrame, readFrames, TYPE } from '../../../net/spdy/frames.ts';
 import { createCa } from '../../../pki/certificate.ts';
+import { soon } from '../../kit/process.ts';
 import { startWholeServer } from '../kit/server.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
@@ -87,6 +90,23 @@ test('a v5 client ends its input, and gets all output and then the status', asyn
   assert.deepEqual([await opened, `${all[0]}`, `${all.at(-1)}`], [V5, '\x01', `\x03${exitStatusOf(3)}`]);
   assert.ok(bytesOn(CHANNEL.stdout, all).equals(input));
   assert.equal(`${bytesOn(CHANNEL.stderr, all)}`, 'warning');
+});
+
+test('input is passed on before its message ends, and a stalled stream is charged until its client leaves', async () => {
+  const heldBytes = async (): Promise<number> => {
+    const { resources }: UsageReport = (await server.send('GET', USAGE_PATH)).body;
+    return resources.find(({ name }) => name === 'pods')?.memoryBytes ?? 0;
+  };
+  const { client, opened, socket } = await connect('old/portforward', [PORTS]);
+  socket.write(switched('portforward.k8s.io'));
+  await opened;
+  client.send(Buffer.alloc(30 * 2 ** 20), { fin: false });
+  await once(socket, 'readable');
+  await once(client, 'pong');
+  assert.ok(client.bufferedAmount > 0, 'the server has stopped reading');
+  assert.ok((await heldBytes()) >= ACCOUNT_LIMITS.streamBytes);
+  client.terminate();
+  await soon('the stream is released', async () => assert.equal(await heldBytes(), 0));
 });
 
 test('a terminal gets its size and the last input of a client that leaves', async () => {

@@ -9,6 +9,7 @@ import { namespaces } from '../../../apiserver/api/core/namespace.ts';
 import type { Authenticator } from '../../../apiserver/authn/authenticator.ts';
 import type { Authorizer } from '../../../apiserver/authz/authorizer.ts';
 import { Discovery } from '../../../apiserver/discovery/discovery.ts';
+import { HealthIndicators } from '../../../apiserver/endpoints/health-indicators.ts';
 import { InFlight, inFlightLimit } from '../../../apiserver/filters/in-flight.ts';
 import { RequestMetrics } from '../../../apiserver/filters/metrics.ts';
 import { handlerChain } from '../../../apiserver/handler-chain.ts';
@@ -199,6 +200,11 @@ export async function startApi(
     limit: inFlightLimit({ inFlight }),
     metrics,
     health: {
+      clock,
+      stopping: stopping.signal,
+      indicators: new HealthIndicators(),
+      scrapeIndicators: async () => '',
+      slice: { read: () => undefined, allows: async () => false },
       live: [{ name: 'ping', check: async () => undefined }],
       ready: [{ name: 'store', check: async () => await kv.range(ONE_KEY).then(() => undefined) }],
     },
