@@ -3,18 +3,23 @@ import { type ConfigMap, configMap } from '../../apiserver/api/core/config-map.t
 import { namespace } from '../../apiserver/api/core/namespace.ts';
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { clusterRole } from '../../apiserver/api/rbac/cluster-role.ts';
+import { imageOf } from '../components.ts';
 import { type Addon, accountParts, part, setImage } from './addon.ts';
 
 const NAME = 'flannel';
 const NAMESPACE = 'kube-flannel';
 const CONFIG = 'kube-flannel-cfg';
-const IMAGE = 'ghcr.io/flannel-io/flannel:v0.28.9';
-const PLUGIN_IMAGE = 'ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3';
+const PROGRAM = '/opt/bin/flanneld';
 const labels = { app: NAME, 'k8s-app': NAME };
 
 /** Flannel over VXLAN. The objects have the names of Flannel's manifest, so that an installation of that is recognized. */
-export const flannel: Addon = ({ images, clusterCidr }) => ({
-  inputs: { image: images[NAME], pluginImage: images['flannel-cni-plugin'], clusterCidr },
+export const flannel: Addon = ({ images, clusterCidr }, { tools: { features } }) => ({
+  inputs: {
+    image: images[NAME],
+    pluginImage: images['flannel-cni-plugin'],
+    clusterCidr,
+    nodeAddress: stackOf(clusterCidr),
+  },
   parts: [
     part(namespace, { metadata: { name: NAMESPACE, labels: { 'pod-security.kubernetes.io/enforce': 'privileged' } } }),
     part(clusterRole, { metadata: { name: NAME }, rules: RULES }),
@@ -35,10 +40,16 @@ export const flannel: Addon = ({ images, clusterCidr }) => ({
       },
       {
         image: ({ spec }) => {
-          for (const name of ['install-cni', 'kube-flannel']) setImage(spec.template.spec, name, images[NAME] || IMAGE);
+          for (const name of ['install-cni', 'kube-flannel'])
+            setImage(spec.template.spec, name, images[NAME] || imageOf(NAME, features.release));
         },
         pluginImage: ({ spec }) =>
-          setImage(spec.template.spec, 'install-cni-plugin', images['flannel-cni-plugin'] || PLUGIN_IMAGE),
+          setImage(
+            spec.template.spec,
+            'install-cni-plugin',
+            images['flannel-cni-plugin'] || imageOf('flannel-cni-plugin', features.release),
+          ),
+        nodeAddress: ({ spec }) => useNodeAddress(spec.template.spec, stackOf(clusterCidr)),
         // Flannel reads its configuration only at its start.
         clusterCidr: ({ spec: { template } }) => {
           const annotations = { ...template.metadata?.annotations, 'addons.keelson/cluster-cidr': clusterCidr };
@@ -56,6 +67,29 @@ function setNetworks({ data }: ConfigMap, cidrs: readonly string[]): void {
   const [v4, v6] = ['.', ':'].map((sign) => cidrs.find((cidr) => cidr.includes(sign)));
   const networks = { EnableIPv4: v4 !== undefined, Network: v4, EnableIPv6: v6 !== undefined, IPv6Network: v6 };
   data['net-conf.json'] = toText({ ...JSON.parse(data['net-conf.json']), ...networks });
+}
+
+type Stack = 'single-stack' | 'dual-stack';
+const stackOf = (clusterCidr: string): Stack => (clusterCidr.includes(',') ? 'dual-stack' : 'single-stack');
+
+/** The empty name selects the default route's interface, if the node's address is on none or has another family. */
+const INTERFACES = ['--iface=$(KEELSON_NODE_IP)', '--iface='];
+
+/** With two families, flanneld crashes on an IPv6 address in --iface unless that is also its public one. */
+const DUAL_STACK_SCRIPT =
+  'case $KEELSON_NODE_IP in *:*) set -- "$@" "--public-ipv6=$KEELSON_NODE_IP" ;; esac; exec "$0" "$@"';
+
+/** Makes flanneld use the interface that has the node's address, unless the user has chosen one or changed the command. */
+function useNodeAddress({ containers }: PodSpec, stack: Stack): void {
+  const container = containers?.find(({ name }) => name === 'kube-flannel');
+  if (container?.command?.join() !== PROGRAM) return;
+  const args = (container.args ?? []).filter((arg) => !INTERFACES.includes(arg));
+  const env = (container.env ?? []).filter(({ name }) => name !== 'KEELSON_NODE_IP');
+  const choices = [...args, ...env.map(({ name }) => name)];
+  if (choices.some((text) => /^(?:--?|FLANNELD_)(?:iface|public.ip)/i.test(text))) return;
+  container.env = [...env, { name: 'KEELSON_NODE_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } }];
+  container.args = [...args, ...INTERFACES];
+  if (stack === 'dual-stack') container.command = ['/bin/sh', '-c', DUAL_STACK_SCRIPT, PROGRAM];
 }
 
 const RULES = [
@@ -106,7 +140,7 @@ const POD: PodSpec = {
   containers: [
     {
       name: 'kube-flannel',
-      command: ['/opt/bin/flanneld'],
+      command: [PROGRAM],
       args: ['--kube-subnet-mgr', '--ip-masq'],
       env: [
         { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
