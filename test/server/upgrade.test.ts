@@ -127,6 +127,20 @@ test('the check lists every rejected gate and every kubelet that the step would 
   assert.deepEqual([(await upgrade('1.36')).outcome, served], ['unchanged', []]);
 });
 
+test('a containerd that is too old for the next release blocks the step', async (t) => {
+  const { upgrade, put } = await startMaster(t, settingsOf('1.34'));
+  for (const [i, containerRuntimeVersion] of [
+    'containerd://1.6.20~ds1',
+    'containerd://1.7.0',
+    'cri-o://1.3.0',
+  ].entries())
+    await put('Node', `n${i}`, node('v1.34.0', { containerRuntimeVersion }));
+  assert.deepEqual(linesOf(await upgrade('1.35')), [
+    'blocked',
+    'blocker: nodes n0: its containerd is 1.6.20; upgrade it to 1.7 or later',
+  ]);
+});
+
 test('going back names what users have set, and removes only what they have not', async (t) => {
   const { upgrade, put, get, served } = await startMaster(t, settingsOf('1.37'));
   const bundle = (signerName: string): JsonObject => ({ spec: { signerName, trustBundle: '' } });

@@ -32,7 +32,7 @@ import { unchangedSince } from '../../state/store.ts';
 import { blocker, type Finding } from './finding.ts';
 import { UPGRADE_LIMITS } from './limits.ts';
 import { type FindLoss, goesBack, type Loss, lossFinderOf, type Transition } from './losses.ts';
-import { findSkew } from './skew.ts';
+import { findOldRuntime, findSkew } from './skew.ts';
 
 /** The objects of a cluster that changes its release. */
 export interface Objects extends CheckOptions, Transition {
@@ -80,15 +80,21 @@ export async function surveyObjects(objects: Objects): Promise<Survey> {
           });
         else if (problem !== undefined) blockers.push(blocker('object', subject, problem));
         else if (loss !== undefined) leftovers.push({ ...checked, key: stored.key, what: describeLeftover(loss) });
-        const skew =
-          object && kind.kind === 'Node' ? findSkew(object as unknown as Node, objects.to.release) : undefined;
-        // A change toward a kubelet that is outside the skew already only helps.
-        if (skew !== undefined && skew.isTooOld !== goesBack(objects))
-          blockers.push(blocker('kubelet', subject, skew.message));
+        if (object && kind.kind === 'Node')
+          for (const text of checkNode(object as unknown as Node, objects))
+            blockers.push(blocker('kubelet', subject, text));
       }
     }
   }
   return { blockers, warnings, leftovers };
+}
+
+/** A change toward a node that is unsupported already only helps. */
+function* checkNode(node: Node, transition: Transition): Iterable<string> {
+  const skew = findSkew(node, transition.to.release);
+  if (skew !== undefined && skew.isTooOld !== goesBack(transition)) yield skew.message;
+  const runtime = findOldRuntime(node, transition.to.release);
+  if (runtime !== undefined && !goesBack(transition)) yield runtime;
 }
 
 interface Examined {

@@ -1,5 +1,7 @@
 import type { Node } from '../../../../apiserver/api/core/node.ts';
 import { minorOf, type Release } from '../../../../apiserver/scheme/releases.ts';
+import { isOlder, versionIn } from '../../../../base/semantic-version.ts';
+import { oldestContainerdFor } from '../../../../workloads/components.ts';
 import { UPGRADE_LIMITS } from './limits.ts';
 
 /** Returns the minor release in a version, an image or a value of --emulated-version, or NaN. */
@@ -19,4 +21,13 @@ export function findSkew(
   if (minor > minorOf(release))
     return { isTooOld: false, message: `its kubelet is 1.${minor}, and must not be newer than ${release}` };
   return undefined;
+}
+
+/** Returns why a node's containerd would not work with the kubelet of a release. */
+export function findOldRuntime({ status }: Node, release: Release): string | undefined {
+  const runtime = status.nodeInfo?.containerRuntimeVersion ?? '';
+  const version = runtime.startsWith('containerd:') ? versionIn(runtime) : undefined;
+  const oldest = oldestContainerdFor(minorOf(release));
+  if (version === undefined || !isOlder(version, oldest)) return undefined;
+  return `its containerd is ${version.join('.')}; upgrade it to ${oldest[0]}.${oldest[1]} or later`;
 }
