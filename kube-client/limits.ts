@@ -19,6 +19,8 @@ export const KUBE_CLIENT_LIMITS = {
   maxSockets: 16,
   /** The default limit of a response, or of one line of a stream. */
   maxResponseBytes: 64 * 1024 * 1024,
+  /** The objects in one page of a list. */
+  pageItems: 500,
   /** How long a proxy may take to open a tunnel. */
   tunnelMs: 10_000,
   /** The interval and the timeout of readiness probes. */

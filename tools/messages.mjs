@@ -19,6 +19,7 @@ const READS_MESSAGES = {
   'server/kubeadm/compare/servers.ts': 'a Kubernetes Status',
   'server/master/adopt/etcd-limits.ts': 'etcd',
   'server/master/adopt/way-back.ts': 'etcdutl',
+  'server/nodes/node-state.ts': 'the kubelet',
   'server/process/connection-problem.ts':
     'OpenSSL and Node, in the grpc-js form that etcd-client/channel.ts reproduces',
   'storage/backend/rocks-error.ts': 'RocksDB',

@@ -70,7 +70,7 @@ const ADOPTION = {
 };
 
 function* summaryLines(cluster: Observation): Iterable<string> {
-  const { members, alarms, controllers, backup, adoption, kubernetes, notChecked } = cluster;
+  const { members, alarms, controllers, backup, adoption, kubernetes, nodes, addons = [], notChecked } = cluster;
   if (kubernetes !== undefined)
     yield `Kubernetes: ${kubernetes.current}${kubernetes.next === undefined ? '' : `, changing to ${kubernetes.next}`}.`;
   if (adoption !== undefined && adoption !== 'adopted') yield `Adoption: ${ADOPTION[adoption]}.`;
@@ -80,6 +80,9 @@ function* summaryLines(cluster: Observation): Iterable<string> {
     yield `Controllers: ${controllers.leader === null ? 'there is no leader' : `${controllers.leader} is the leader`}.`;
   for (const { program, holder } of controllers?.pauses ?? [])
     yield `Paused: the controllers that ${program} replaces, because ${JSON.stringify(holder)} holds its lease.`;
+  if (nodes?.count) yield `Nodes: ${nodes.count - nodes.notReady.length} of ${nodes.count} are ready.`;
+  if (nodes?.count && addons.length > 0)
+    yield `Add-ons: ${addons.map(({ name, ready, desired }) => `${name} ${ready}/${desired}`).join(', ')}.`;
   if (backup !== undefined) yield* describeBackup(backup);
   else if (members.every((member) => member.keelsonVersion && !member.backup)) yield 'No member has a --backup-url.';
   else if (members.some(({ role, keelsonVersion, backup }) => role === 'leader' && keelsonVersion && !backup))

@@ -112,6 +112,24 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [rejection(['m2']), 'kms-differs', 'on m1, but not on m2'],
   [{ controllers: { leader: 'm1', isPaused: true, failures: [] } }, 'controllers-paused', 'are paused'],
   [member({ role: 'down', error: 'untrusted', isUntrusted: true }), 'member-down', 'untrusted'],
+  [
+    {
+      nodes: {
+        count: 3,
+        notReady: ['n1', 'n2'].map((name) => ({ name, health: 'silent', isCordoned: false })),
+        outdated: [],
+      },
+    },
+    'nodes-down',
+    '2 of 3 nodes are not ready: n1, n2',
+  ],
+  [{ addons: [{ name: 'flannel', ready: 0, desired: 1, failure: 'fails' }] }, 'addon-failing', 'flannel fails'],
+  [
+    { blockingWebhooks: [{ name: 'a.b.c', configuration: 'a/b', resources: ['pods'], reason: 'refused' }] },
+    'webhook-blocking',
+    'a.b.c blocks the writes of pods',
+  ],
+  [{ unavailableApis: [{ name: 'v1.a.b', service: 'a/b', reason: 'refused' }] }, 'api-unavailable', 'v1.a.b'],
   [{ rotationStep: 2 }, 'ca-rotation', 'unfinished'],
   [{ rotationStep: 2, rotationAwaits: ['m3'] }, 'ca-rotation', 'at step 2 of 3, and waits for m3'],
   [{ rotationStep: 3, rotationStopped: 'm2 is not ready' }, 'ca-rotation', 'stopped at step 3 of 3: m2 is not ready'],
@@ -189,8 +207,8 @@ test('every kind has a case, an alert rule and a row in the manual', () => {
   const [rules, page] = [read('prometheus-rules.yml'), read('monitoring.md')];
   assert.deepEqual(new Set(CASES.map(([, kind]) => kind)), new Set(Object.keys(PROBLEMS)));
   for (const [kind, { alert }] of Object.entries(PROBLEMS)) {
-    assert.ok(rules.includes(`- alert: ${alert}\n`), alert);
-    assert.ok(page.includes(`| \`${kind}\` | \`${alert}\` |`), kind);
+    assert.ok(alert === undefined || rules.includes(`- alert: ${alert}\n`), alert);
+    assert.ok(page.includes(`| \`${kind}\` |${alert === undefined ? '' : ` \`${alert}\``} |`), kind);
   }
 });
 

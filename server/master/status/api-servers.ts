@@ -11,7 +11,7 @@ import type { ApiServerStatus, NotChecked } from './observation.ts';
 
 const KMS_CHECK = 'kms-providers';
 
-interface ProbeOptions {
+export interface ProbeOptions {
   readonly host: Host;
   readonly access: Access;
   readonly timeoutMs: number;

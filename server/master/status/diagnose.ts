@@ -3,10 +3,13 @@ import { shellWord } from '../../../base/shell-word.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
 import { describeGeneration } from '../state/generation/generation.ts';
+import { diagnoseAddons } from './addons.ts';
 import { commandsIn, completeCommands, type Selection } from './advice.ts';
 import { describeProof, findUnshared } from './backup.ts';
+import { diagnoseExtensions } from './extensions.ts';
 import { diagnoseKeys } from './keys.ts';
 import { STATUS_LIMITS } from './limits.ts';
+import { diagnoseNodes, noteNodes } from './nodes.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
 import { PROBLEMS, type Problem, problemOf, type Remedy } from './problems.ts';
 
@@ -32,6 +35,9 @@ function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
     ...diagnoseKeys(cluster),
     ...diagnoseChanges(cluster),
     ...diagnoseOtherStores(cluster, nowMs),
+    ...diagnoseExtensions(cluster),
+    ...diagnoseNodes(cluster.nodes),
+    ...diagnoseAddons(cluster.addons),
   ];
   // A failed check without a remedy of its own is usually the consequence of another problem.
   const failed = cluster.notChecked
@@ -43,7 +49,7 @@ function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
 }
 
 /** Returns what an operator should know, although the cluster works. A note does not fail `--check`. */
-export function findNotes({ members, rejectedBalancer }: Observation, nowMs: number): readonly string[] {
+export function findNotes({ members, nodes, rejectedBalancer }: Observation, nowMs: number): readonly string[] {
   const noteOf = ({ nodeVersion = '' }: MemberStatus): string | undefined => describeEndedNode(nodeVersion, nowMs);
   const notes = [...new Set(members.flatMap((member) => noteOf(member) ?? []))].map(
     (note) =>
@@ -57,7 +63,7 @@ export function findNotes({ members, rejectedBalancer }: Observation, nowMs: num
     notes.push(
       `kube-proxy does not leave a master without a quorum, because a node could not connect to the balancer at ${rejectedBalancer}; make it reachable on every node, and run kubectl delete configmap --namespace kube-system keelson-addon-kube-proxy`,
     );
-  return notes;
+  return nodes === undefined ? notes : [...notes, ...noteNodes(nodes)];
 }
 
 /** The usual remedies would give a replaced cluster its majority back, and both would accept writes. */

@@ -25,6 +25,7 @@ import { observeApiServer, readRejectedBalancer } from './api-servers.ts';
 import { findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { listMembers, probeMember, type StoreTarget } from './members.ts';
+import { observeObjects } from './objects.ts';
 import {
   type ApiServerStatus,
   type BackupStatus,
@@ -199,11 +200,13 @@ async function observeControlPlane(
     hasMasters ? read('the keys of the KMS', readRejectedKeys) : undefined,
   ]);
   if (state?.settings.record?.hasUnchecked) notChecked.push(UNCHECKED_ARCHIVE);
-  const url = state && apiServers.find(({ ready }) => ready)?.url;
+  const url = apiServers.find(({ ready }) => ready)?.url;
+  const release = state && releaseStateOf(state.settings.record).current;
   const rejectedBalancer =
-    url && (await read("kube-proxy's address", () => readRejectedBalancer(url, { host, access, timeoutMs })));
+    state && url && (await read("kube-proxy's address", () => readRejectedBalancer(url, { host, access, timeoutMs })));
   return {
     apiServers,
+    ...(await observeObjects(url, { host, access, timeoutMs, release, notChecked })),
     ...(rejectedBalancer ? { rejectedBalancer } : {}),
     controllers: controllers && nameServers(controllers, apiServers),
     ...(routes.length > 0 && {

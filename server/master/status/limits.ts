@@ -19,6 +19,12 @@ export const STATUS_LIMITS = {
   scrapeProbeMs: 1_000,
   /** How long an API server's report of its usage waits for the list of masters. */
   listMastersMs: 500,
+  /** More nodes than this, and than one, are a problem if they are down without being cordoned. */
+  downNodesShare: 0.05,
+  /** How long a Pod of an add-on may be unready without an error. */
+  podStartMs: 60_000,
+  /** The servers of webhooks that are probed at once. */
+  webhookProbes: 16,
   maxMetricsBytes: 8 * 1024 * 1024,
   maxReasonChars: 200,
 } as const;

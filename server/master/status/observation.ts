@@ -3,7 +3,9 @@ import type { Pause } from '../../../apiserver/controller-runner/pauses.ts';
 import type { ControllersReport } from '../../../apiserver/controller-runner/report.ts';
 import type { UnreadableReport } from '../../../apiserver/store/unreadable-report.ts';
 import type { Shortage } from '../../../base/usage-report.ts';
+import type { AddonName } from '../../../workloads/addons/settings.ts';
 import type { RecordedStore } from '../../apiserver/store-record.ts';
+import type { NodeState } from '../../nodes/node-state.ts';
 import type { ProofRecord } from '../backup/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
 import type { Step } from '../state/adoption.ts';
@@ -28,6 +30,11 @@ export interface Observation {
   /** The backup status that the leader reports. Absent without continuous backup or without a leader. */
   readonly backup?: BackupStatus | undefined;
   readonly controllers?: ControllersStatus | undefined;
+  /** This and the next three are absent if they were not checked. */
+  readonly nodes?: NodesStatus | undefined;
+  readonly addons?: readonly AddonStatus[] | undefined;
+  readonly blockingWebhooks?: readonly BlockingWebhook[] | undefined;
+  readonly unavailableApis?: readonly UnavailableApi[] | undefined;
   /** Services of webhooks and aggregated APIs that an API server cannot reach. Absent if there are none. */
   readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
@@ -56,6 +63,37 @@ export interface Observation {
   /** The stores of --etcd-servers-overrides. Absent if there are none. */
   readonly otherStores?: readonly OtherStoreStatus[];
   readonly notChecked: readonly NotChecked[];
+}
+
+export interface NodesStatus {
+  readonly count: number;
+  readonly notReady: readonly Pick<NodeState, 'name' | 'health' | 'isCordoned'>[];
+  /** The machines that need `keelson setup update`. */
+  readonly outdated: readonly { readonly name: string; readonly reason: string }[];
+  /** Why no node accepts ordinary Pods. */
+  readonly unschedulable?: string | undefined;
+}
+
+/** An installed add-on, with the numbers of its Pods. */
+export interface AddonStatus {
+  readonly name: AddonName;
+  readonly ready: number;
+  readonly desired: number;
+  /** Absent if the missing Pods are still starting, or their nodes are out of service. */
+  readonly failure?: string;
+}
+
+export interface UnavailableApi {
+  readonly name: string;
+  /** `namespace/name`. A webhook with a URL has none. */
+  readonly service?: string | undefined;
+  readonly reason: string;
+}
+
+export interface BlockingWebhook extends UnavailableApi {
+  /** `plural/name`. */
+  readonly configuration: string;
+  readonly resources: readonly string[];
 }
 
 export interface OtherGeneration {

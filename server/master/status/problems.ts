@@ -107,6 +107,14 @@ export const PROBLEMS = {
     alert: 'KeelsonNoRouteToPods',
     remedy: 'join that master as a node, or check its routes and firewalls (docs/operating/nodes.md)',
   },
+  // The masters have no metrics of these two. kube-state-metrics has.
+  'nodes-down': {
+    alert: undefined,
+    remedy: 'start those machines, and read journalctl -u kubelet on them; for the likely cause, run keelson check',
+  },
+  'addon-failing': { alert: undefined, remedy: 'run keelson check' },
+  'webhook-blocking': { alert: 'ApiServerErrors', remedy: 'start or repair its server' },
+  'api-unavailable': { alert: 'ApiServerErrors', remedy: 'start its Pods' },
   'kms-unavailable': {
     alert: 'KeelsonKmsUnavailable',
     actions: ['repair-kms'],
@@ -142,7 +150,7 @@ export const PROBLEMS = {
     remedy: 'fix that cause, which its log has too; the master keeps trying',
   },
   'check-failed': { alert: 'KeelsonMetricsMissing', remedy: 'check the credentials, or raise --timeout' },
-} as const satisfies Record<string, Remedy & { readonly alert: string }>;
+} as const satisfies Record<string, Remedy & { readonly alert: string | undefined }>;
 
 export type ProblemKind = keyof typeof PROBLEMS;
 
