@@ -7,6 +7,7 @@ import { balanceCommand } from './commands/balance.ts';
 import { certsCommand } from './commands/certs.ts';
 import { chaosCommand } from './commands/chaos.ts';
 import { injectCommand } from './commands/chaos-inject.ts';
+import { checkCommand } from './commands/check.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
@@ -66,6 +67,7 @@ Examples:
     balanceCommand(exit),
     consoleCommand(exit),
     statusCommand(exit),
+    checkCommand(exit),
     topCommand(),
     snapshotCommand(),
     backupCommand(exit),

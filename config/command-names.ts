@@ -43,6 +43,7 @@ export const COMMAND_NAMES = [
   'chaos inject stale-read',
   'chaos replay',
   'chaos run',
+  'check',
   'check-store',
   'cluster rebuild',
   'cluster recover',

@@ -41,6 +41,11 @@ export const COMPONENTS = {
     },
   },
   images: {
+    busybox: {
+      repository: 'docker.io/library/busybox',
+      tag: '1.37',
+      evidence: "Kubernetes' test images are built from this release",
+    },
     'kube-proxy': {
       repository: 'registry.k8s.io/kube-proxy',
       tag: { '1.34': 'v1.34.13', '1.35': 'v1.35.12', '1.36': 'v1.36.8', '1.37': 'v1.37.4', '1.38': 'v1.38.0' },

@@ -39,6 +39,7 @@ export const COMMANDS = {
   'backup drill': READS,
   'backup list': READS,
   'certs list': READS,
+  check: 'it needs nodes that run containers',
   'check-store': READS,
   completion: READS,
   'config diff': READS,

@@ -40,6 +40,7 @@ const PLACES: Readonly<Record<Exclude<CommandName, `chaos ${string}`>, Place>> =
   'certs list': 'installation',
   'certs revoke': 'master',
   'certs rotate': 'installation',
+  check: 'client',
   'check-store': 'none',
   'cluster rebuild': 'master',
   'cluster recover': 'master',

@@ -1,55 +1,103 @@
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { createFailure } from '../../config/usage-error.ts';
 import { loadKubeconfig } from '../../kube-client/kubeconfig.ts';
+import { CheckApi } from '../check/api.ts';
+import { readPodError, readPodsOn } from '../check/survey.ts';
 import { nodeHost } from '../host/node.ts';
 import { createIdleTimer } from '../host/wait.ts';
 import { CONTROLLERS_PAUSE } from '../master/recovery/pause.ts';
-import { NOT_FOUND } from '../master/state/admin-api.ts';
-import { MASTER_REQUEST } from '../master/state/limits.ts';
+import { adminAccess } from '../master/state/admin-api.ts';
+import { requireRecord } from '../master/state/directory.ts';
 import { onStore } from '../master/state/store-client.ts';
+import { findPodError, isCritical, isKubeProxy, isReady, mayBePlugin } from '../nodes/pod-state.ts';
+import { checkNode } from './check-node.ts';
 import { hasFiles } from './inspect.ts';
 import { MASTER } from './join-commands.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Choices, Say } from './model.ts';
+import type { Choices, Role, Say } from './model.ts';
 import { BALANCER, NODE } from './places.ts';
-import { findAwaited, mayBePlugin, NETWORK } from './readiness.ts';
-
+import { query } from './program.ts';
+import { describeAwaitedPod, findAwaited, findLoggedError, NETWORK } from './readiness.ts';
 import { waitFor } from './wait.ts';
+
+type Machine = Pick<Choices, 'name' | 'role'> & Partial<Pick<Choices, 'ignored'>>;
 
 /** Reports whether this machine's master is known to have paused controllers. */
 export const areControllersPaused = (): Promise<boolean> =>
   onStore(MASTER, '', async (kv) => (await CONTROLLERS_PAUSE.read(kv)).revision > 0).catch(() => false);
 
-/** Waits for this machine's node, and reports whether it has passed its check. Errors: ExitError if it is not ready. */
-export async function awaitNode({ name, role }: Pick<Choices, 'name' | 'role'>, say: Say): Promise<boolean> {
-  // Nothing would create or replace the node's critical Pods.
-  if (role === 'master' && (await areControllersPaused())) {
-    say(`\nThe master ${name} is ready.\nIts node gets new Pods when the controllers are resumed.`);
+/**
+ * Waits for this machine's node, which may be cordoned, and checks it. Returns false if a step of the check has failed.
+ * Errors: ExitError if the node does not become ready.
+ */
+export async function awaitNode(machine: Machine, say: Say): Promise<boolean> {
+  const { name, role, ignored = [] } = machine;
+  const command = `sudo keelson check --nodes ${name}`;
+  const skip = (reason: string, state: string): true => {
+    say(`  the check is skipped, because ${reason}\n\nThe ${role} ${name} ${state}.`);
     return true;
+  };
+  // Nothing would create or replace the node's critical Pods.
+  if (role === 'master' && (await areControllersPaused()))
+    return skip('the controllers are paused', 'is ready.\nIts node gets new Pods when the controllers are resumed');
+  if ((await awaitReadiness(machine, say)) === 'no-network')
+    return skip(
+      'the node has no Pod network',
+      'has joined. It becomes ready when you install a network plugin, or resume paused controllers',
+    );
+  if (ignored.includes('check')) return skip('--ignore-preflight-errors names it', 'has joined');
+  if (!(await withApi(role, (api) => checkNode(api, machine, say)))) {
+    say(
+      `\nThe ${role} ${name} has joined, but its check has failed. Correct the cause, and on a master, run: ${command}`,
+    );
+    return false;
   }
-  const idleMs = createIdleTimer(nodeHost.clock);
-  let lacksPlugin = false;
-  await waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, unit: 'kubelet' }, async () => {
-    const node = await getAsKubelet<Node>(`/api/v1/nodes/${name}`);
-    const pods = await getAsKubelet<{ items: Pod[] }>(`/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`);
-    if (node === undefined || pods === undefined) return 'the kubelet to register';
-    const awaited = findAwaited(node, pods.items);
-    const isSettled = idleMs(awaited) > SETUP_LIMITS.pluginMs;
-    lacksPlugin = isSettled && awaited === NETWORK && !pods.items.some(mayBePlugin) && !hasFiles(NODE.cniConfig);
-    return lacksPlugin ? undefined : awaited;
-  });
-  say(
-    `\nThe ${role} ${name} ${lacksPlugin ? 'has joined. It becomes ready when you install a network plugin, or resume paused controllers' : 'is ready'}.`,
-  );
+  say(`\nThe ${role} ${name} is ready.`);
+  if (role === 'worker') say(`To try a Pod on it, run this on a master: ${command}`);
   return true;
 }
 
-async function getAsKubelet<T>(path: string): Promise<T | undefined> {
+async function awaitReadiness({ name, role }: Machine, say: Say): Promise<'ready' | 'no-network'> {
+  const idleMs = createIdleTimer(nodeHost.clock);
+  let lacksPlugin = false;
+  const look = async ({ read }: CheckApi): Promise<string | undefined> => {
+    const node = await read<Node>(`/api/v1/nodes/${name}`);
+    if (node === undefined) return 'the kubelet to register';
+    const pods = await readPodsOn(read, name);
+    const awaited = (await findAwaitedPod(pods, role)) ?? findAwaited(node);
+    const isSettled = idleMs(awaited) > SETUP_LIMITS.pluginMs;
+    lacksPlugin = isSettled && awaited === NETWORK && !pods.some(mayBePlugin) && !hasFiles(NODE.cniConfig);
+    return lacksPlugin ? undefined : awaited;
+  };
+  // On a master too, this shows that the balancer and the kubelet's credentials work. Those may not exist yet.
+  await waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, unit: 'kubelet' }, () => withApi('worker', look));
+  return lacksPlugin ? 'no-network' : 'ready';
+}
+
+/** A network plugin usually fails without kube-proxy, so that comes first. */
+async function findAwaitedPod(pods: readonly Pod[], role: Role): Promise<string | undefined> {
+  const awaited = pods.filter((each) => isCritical(each) && !isReady(each));
+  const pod = awaited.find(isKubeProxy) ?? awaited[0];
+  if (pod === undefined) return undefined;
+  if (role === 'master') return describeAwaitedPod(pod, await withApi(role, ({ read }) => readPodError(read, pod)));
+  // A kubelet may not read events.
+  const readJournal = () =>
+    query('journalctl', '--unit=kubelet', '--since=-2min', '--lines=300', '--output=cat', '--all');
+  return describeAwaitedPod(pod, findPodError(pod) ?? findLoggedError(pod, await readJournal()));
+}
+
+/** A master acts as the administrator, and a worker node as its kubelet. */
+async function withApi<T>(role: Role, work: (api: CheckApi) => Promise<T>): Promise<T> {
+  const api = role === 'master' ? connectAsAdministrator() : connectAsKubelet();
+  return work(api).finally(() => api.close());
+}
+
+function connectAsAdministrator(): CheckApi {
+  const { ca, cert, key } = adminAccess(MASTER);
+  return new CheckApi({ apiServers: { urls: [requireRecord(MASTER).apiUrl], ca }, identity: { cert, key } });
+}
+
+function connectAsKubelet(): CheckApi {
   const { apiServers, identity } = loadKubeconfig({ kubeconfig: NODE.kubeconfig });
-  const request = { ...MASTER_REQUEST, maxBytes: SETUP_LIMITS.responseBytes, url: `https://${BALANCER}${path}` };
-  const { status, text } = await nodeHost.send({ ca: apiServers.ca, ...identity }, request);
-  if (status === NOT_FOUND) return undefined;
-  if (status !== 200) throw createFailure(`status ${status}`);
-  return JSON.parse(text);
+  return new CheckApi({ apiServers: { urls: [`https://${BALANCER}`], ca: apiServers.ca }, identity });
 }

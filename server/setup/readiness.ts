@@ -1,35 +1,32 @@
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { explainKubelet } from '../check/causes.ts';
+import { nodeStateOf } from '../nodes/node-state.ts';
+import { podName } from '../nodes/pod-state.ts';
+import { abridge } from '../nodes/text.ts';
 
-/** Returns what a node still lacks, or undefined if it and the Pods that it cannot work without are ready. */
-export function findAwaited(node: Node, pods: readonly Pod[]): string | undefined {
-  const pod = pods.find((each) => isCritical(each) && !isReady(each));
-  if (pod !== undefined) {
-    const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
-    const reason = [...initContainerStatuses, ...containerStatuses]
-      .map(({ state }) => state?.waiting?.reason)
-      .find(Boolean);
-    const isFailing = /Err|BackOff|Invalid/.test(reason ?? '');
-    return `the Pod ${pod.metadata.namespace}/${pod.metadata.name}${isFailing ? ` (${reason})` : ''}`;
-  }
-  const ready = readyCondition(node.status);
-  if (ready?.status === 'True') return undefined;
-  return /NetworkPluginNotReady/.test(JSON.stringify(ready))
-    ? NETWORK
-    : `the kubelet (${ready?.message ?? 'no status'})`;
-}
+export { isReady } from '../nodes/pod-state.ts';
 
 /** The result of `findAwaited` while a node has no Pod network. */
 export const NETWORK = 'the network plugin';
 
-/** Reports whether a Pod may be that of a network plugin. */
-export const mayBePlugin = ({ spec, metadata }: Pod): boolean =>
-  spec.hostNetwork === true && metadata.labels?.['k8s-app'] !== 'kube-proxy';
+/** Returns what a node still lacks, or undefined if it is ready. */
+export function findAwaited(node: Node): string | undefined {
+  const { health, detail } = nodeStateOf(node);
+  if (health === 'ready') return undefined;
+  return health === 'no-network' ? NETWORK : `the kubelet (${abridge(detail) || 'no status'})`;
+}
 
-export const isReady = ({ status }: Node | Pod): boolean => readyCondition(status)?.status === 'True';
+/** Names an awaited Pod, with the likely cause of its error. */
+export function describeAwaitedPod(pod: Pod, error: string | undefined): string {
+  if (error === undefined) return `the Pod ${podName(pod)}`;
+  const { cause, evidence, remedy } = explainKubelet(error, 'critical-pod');
+  return `the Pod ${podName(pod)}: ${cause} (${evidence}); ${remedy}`;
+}
 
-const isCritical = ({ spec, metadata }: Pod): boolean =>
-  spec.priorityClassName === 'system-node-critical' && metadata.deletionTimestamp === undefined;
-
-const readyCondition = ({ conditions = [] }: Node['status'] | Pod['status']) =>
-  conditions.find(({ type }) => type === 'Ready');
+/** Returns the last error of a Pod in the kubelet's journal. */
+export function findLoggedError({ metadata }: Pod, journal: string): string | undefined {
+  const isOwn = (line: string): boolean =>
+    line.includes('"Error syncing pod') && line.includes(`podUID="${metadata.uid}"`);
+  return / err="(.*)" pod=/.exec(journal.split('\n').findLast(isOwn) ?? '')?.[1]?.replaceAll('\\', '');
+}

@@ -1,0 +1,113 @@
+/** Finds the cause of failed calls by comparing them with the calls that have succeeded. */
+
+import { type CauseKind, causeOf } from './causes.ts';
+import type { Cause, Dns, Probe, ProbeResult, Trial, Verdict } from './model.ts';
+
+/** Causes by the name of the node that probably has them. */
+type Blame = ReadonlyMap<string, Cause>;
+
+interface FailedPath {
+  readonly ends: readonly [from: string, to: string];
+  readonly evidence: string;
+}
+
+/** Returns the nodes that explain all failed calls between Pods. */
+export function blameNetwork(trials: readonly Trial[]): Blame {
+  const paths = failedPaths(trials, 'pod');
+  const blame = new Map<string, Cause>();
+  for (const { node } of trials) {
+    const own = paths.filter(({ ends }) => ends.includes(node.name));
+    const local = own.find(({ ends }) => ends[0] === ends[1]);
+    if (local !== undefined) blame.set(node.name, causeOf('forwarding', local.evidence));
+    else if (own[0] !== undefined && node.strayAddress !== undefined)
+      blame.set(node.name, causeOf('wrong-interface', `Flannel uses ${node.strayAddress}; ${own[0].evidence}`));
+  }
+  return cover(paths, trials.some(({ node }) => node.usesVxlan) ? 'overlay' : 'routing', blame);
+}
+
+/** Returns the nodes that explain all losses of large packets. */
+export const blamePackets = (trials: readonly Trial[]): Blame => cover(failedPaths(trials, 'packets'), 'mtu');
+
+const failedPaths = (trials: readonly Trial[], kind: Probe['kind']): readonly FailedPath[] =>
+  trials.flatMap((trial) =>
+    failuresOf(trial, kind).map(
+      (probe): FailedPath => ({ ends: [trial.node.name, probe.node ?? ''], evidence: describe(trial, probe) }),
+    ),
+  );
+
+/** One broken node fails calls on all others. So this blames the nodes on most failed paths, until none is left. */
+function cover(paths: readonly FailedPath[], kind: CauseKind, blame = new Map<string, Cause>()): Blame {
+  const open = paths.filter(({ ends }) => !ends.some((name) => blame.has(name)));
+  if (open.length === 0) return blame;
+  const counts = new Map<string, number>();
+  for (const name of open.flatMap(({ ends }) => ends)) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const most = Math.max(...counts.values());
+  for (const { ends, evidence } of open)
+    for (const name of ends) if (counts.get(name) === most) blame.set(name, causeOf(kind, evidence));
+  return cover(open, kind, blame);
+}
+
+/** Judges a node that is not to blame for any failed path. */
+export function judgePaths({ node, probes = [] }: Trial, kind: 'pod' | 'packets'): Verdict {
+  const remote = probes.filter((probe) => (probe.kind === 'pod' || probe.kind === kind) && probe.node !== node.name);
+  if (remote.some((probe) => probe.kind === kind && probe.error === undefined)) return 'passed';
+  return { reason: remote.length === 0 ? 'only one node has a Pod' : 'no other node is reachable' };
+}
+
+/** Judges the calls to the check's Service, which leads to the Pods of all nodes. */
+export function judgeService(trial: Trial, unreachable: Blame): Verdict {
+  const [failure] = failuresOf(trial, 'service');
+  if (failure === undefined) return 'passed';
+  return causeOf(unreachable.size > 0 ? 'consequence' : proxyFaultOf(trial), describe(trial, failure));
+}
+
+/** Judges the lookups through the Pod's name server, and at each server behind it. */
+export function judgeDns(
+  trial: Trial,
+  { dns = { state: 'absent' }, unreachable }: { readonly dns: Dns | undefined; readonly unreachable: Blame },
+): Verdict {
+  switch (dns.state) {
+    case 'absent':
+      return { reason: 'the cluster has no DNS add-on' };
+    case 'waiting':
+      return { reason: 'no node accepts the Pods of CoreDNS yet' };
+    case 'no-service':
+      return causeOf('dns-service', 'CoreDNS has Pods, but no Service');
+    case 'starting':
+    case 'down':
+      return causeOf('dns-down', dns.pod ? `${dns.pod.name}: ${dns.pod.error}` : 'the Service has no ready endpoint');
+    case 'up':
+      return judgeLookups(trial, unreachable);
+  }
+}
+
+function judgeLookups(trial: Trial, unreachable: Blame): Verdict {
+  const [direct] = failuresOf(trial, 'dns-server');
+  if (direct !== undefined) {
+    const evidence = describe(trial, direct);
+    if (/NXDOMAIN|SERVFAIL|REFUSED|No answer|^Address/.test(direct.error ?? ''))
+      return causeOf('dns-records', evidence);
+    const isCutOff = unreachable.has(trial.node.name) || unreachable.has(direct.node ?? '');
+    return causeOf(isCutOff ? 'consequence' : 'dns-server', evidence);
+  }
+  const [failure] = failuresOf(trial, 'dns');
+  if (failure === undefined) return 'passed';
+  return causeOf(failuresOf(trial, 'service').length > 0 ? 'consequence' : 'dns-address', describe(trial, failure));
+}
+
+/** Judges the calls to the Service `kubernetes`, and to each server behind it. */
+export function judgeApi(trial: Trial, impaired: Blame): Verdict {
+  const [direct] = failuresOf(trial, 'api-server');
+  if (direct !== undefined)
+    return causeOf(impaired.has(trial.node.name) ? 'consequence' : 'api-blocked', describe(trial, direct));
+  const [failure] = failuresOf(trial, 'api');
+  return failure === undefined ? 'passed' : causeOf(proxyFaultOf(trial), describe(trial, failure));
+}
+
+const proxyFaultOf = ({ residents }: Trial): CauseKind => (residents?.hasKubeProxy ? 'kube-proxy' : 'no-kube-proxy');
+
+const failuresOf = ({ probes = [] }: Trial, kind: Probe['kind']): readonly ProbeResult[] =>
+  probes.filter((probe) => probe.kind === kind && probe.error !== undefined);
+
+const describe = (from: Trial, { address, node, error }: ProbeResult): string =>
+  `from ${from.node.name} to ${address || 'the name server'}${node ? ` on ${node}` : ''}: ${error}`;

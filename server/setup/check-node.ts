@@ -1,0 +1,53 @@
+import { messageOf } from '../../base/error-message.ts';
+import { printableProse } from '../../base/printable.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
+import type { CheckApi } from '../check/api.ts';
+import { checkFromNode } from '../check/from-node.ts';
+import { CHECK_LIMITS } from '../check/limits.ts';
+import { defaultImage } from '../check/manifests.ts';
+import type { Report } from '../check/model.ts';
+import { runCheck } from '../check/run.ts';
+import { formatFailures, formatOutline } from '../check/text.ts';
+import { nodeHost } from '../host/node.ts';
+import { pollUntil } from '../host/wait.ts';
+import { SETUP_LIMITS } from './limits.ts';
+import type { Choices, Say } from './model.ts';
+
+type Machine = Pick<Choices, 'name' | 'role'>;
+
+/** Checks this machine's node, prints the results, and reports whether no step has failed. Errors: ExitError. */
+export async function checkNode(api: CheckApi, machine: Machine, say: Say): Promise<boolean> {
+  const said = new Set<string>();
+  const sayOnce: Say = (line) => {
+    if (!said.has(line)) say(`  ${line}`);
+    said.add(line);
+  };
+  const times = { timeoutMs: CHECK_LIMITS.settleMs, pauseMs: SETUP_LIMITS.pollMs };
+  const hasPassed = await pollUntil(nodeHost.clock, times, async (isLast) => {
+    const report = await attempt(api, machine, sayOnce);
+    if (report === undefined) return undefined;
+    const failure = report.steps.find(({ result }) => result === 'failed');
+    // The kubelet has repeated a pull already.
+    if (failure !== undefined && failure.step !== 'pull' && !isLast) {
+      sayOnce(`waiting for the step ${failure.step} of the check: ${failure.failed[0]?.cause}`);
+      return undefined;
+    }
+    const notes = report.notes.map((note) => `note: ${note}`);
+    for (const line of [...formatOutline(report.steps), ...notes, ...formatFailures(report.steps)]) say(`  ${line}`);
+    return failure === undefined;
+  });
+  return hasPassed === true;
+}
+
+async function attempt(api: CheckApi, { name, role }: Machine, say: Say): Promise<Omit<Report, 'result'> | undefined> {
+  try {
+    if (role === 'worker') return { steps: await checkFromNode(api.read, name), notes: [] };
+    // A machine without a registry has imported its images.
+    const options = { nodes: [name], sample: 1, image: defaultImage(), pullPolicy: 'IfNotPresent' } as const;
+    return await runCheck(api, { ...options, timeoutMs: CHECK_LIMITS.setupTimeoutMs, say });
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    say(`waiting for the API (${printableProse(messageOf(error))})`);
+    return undefined;
+  }
+}
