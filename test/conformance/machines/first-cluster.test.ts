@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { readManual, stepsOf } from '../doc-steps.ts';
 import { S3_SECRET } from '../minio.ts';
 import { testAvailability } from './availability.ts';
+import { testBreakages } from './breakages.ts';
 import { bootFirstCluster, FIRST } from './first-cluster.ts';
 import { testMaintenance } from './maintenance.ts';
 import { testRecovery } from './recovery.ts';
@@ -60,6 +61,7 @@ onCluster('a repeated setup restarts nothing', async () => {
   }
 });
 
+testBreakages(cluster);
 testAvailability(cluster);
 testRecovery(cluster);
 testMaintenance(cluster);
