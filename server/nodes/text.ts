@@ -11,7 +11,9 @@ export function listNames(names: readonly string[]): string {
 
 /** Returns another program's error as one line, without the IDs that change with each attempt. Its end has the cause. */
 export function abridge(error: string): string {
-  const line = printableProse(error.replace(/rpc error: code = \w+ desc = | \\*"[0-9a-f]{64}\\*"/g, '').trim());
+  const line = printableProse(
+    error.replace(/rpc error: code = \w+ desc = | \\*"[0-9a-f]{64}\\*"|(?<=\/)[0-9a-f]{64}\//g, '').trim(),
+  );
   const half = MAX_QUOTED_CHARS / 2;
   return line.length <= MAX_QUOTED_CHARS ? line : `${line.slice(0, half)} … ${line.slice(-half)}`;
 }
