@@ -15,11 +15,12 @@ interface FailedPath {
 export function blameNetwork(trials: readonly Trial[]): Blame {
   const paths = failedPaths(trials, 'pod');
   const blame = new Map<string, Cause>();
-  for (const { node } of trials) {
+  for (const trial of trials) {
+    const { node } = trial;
     const own = paths.filter(({ ends }) => ends.includes(node.name));
     const local = own.find(({ ends }) => ends[0] === ends[1]);
     if (local !== undefined) blame.set(node.name, causeOf('forwarding', local.evidence));
-    else if (own[0] !== undefined && node.strayAddress !== undefined)
+    else if (own[0] !== undefined && node.strayAddress !== undefined && judgePaths(trial, 'pod') !== 'passed')
       blame.set(node.name, causeOf('wrong-interface', `Flannel uses ${node.strayAddress}; ${own[0].evidence}`));
   }
   return cover(paths, trials.some(({ node }) => node.usesVxlan) ? 'overlay' : 'routing', blame);
@@ -47,7 +48,7 @@ function cover(paths: readonly FailedPath[], kind: CauseKind, blame = new Map<st
   return cover(open, kind, blame);
 }
 
-/** Judges a node that is not to blame for any failed path. */
+/** Passes a node that has reached another one. Failures are for `blameNetwork` and `blamePackets`. */
 export function judgePaths({ node, probes = [] }: Trial, kind: 'pod' | 'packets'): Verdict {
   const remote = probes.filter((probe) => (probe.kind === 'pod' || probe.kind === kind) && probe.node !== node.name);
   if (remote.some((probe) => probe.kind === kind && probe.error === undefined)) return 'passed';

@@ -1,4 +1,5 @@
 import { describeUnschedulable } from '../nodes/node-state.ts';
+import { abridge } from '../nodes/text.ts';
 import { causeOf, explainCreation, explainKubelet, explainLogs, explainPull } from './causes.ts';
 import { blameNetwork, blamePackets, judgeApi, judgeDns, judgePaths, judgeService } from './diagnose-calls.ts';
 import {
@@ -56,13 +57,13 @@ function judgesOf({ trials, creation, dns }: Observations): Record<StepName, (tr
 
 /** Returns why no step applies to a node. */
 function findExcuse(
-  { node }: Trial,
+  { node, start }: Trial,
   { hasNetwork, isPaused }: Record<'hasNetwork' | 'isPaused', boolean>,
 ): string | undefined {
   if (node.isSimulated) return 'a simulated node runs no containers';
   if (!node.isLinux) return 'the node does not run Linux';
   if (isPaused) return 'the controllers are paused until keelson controllers resume';
-  if (node.isCordoned && node.health === 'silent') return 'the node is cordoned and down';
+  if (node.isCordoned && node.health !== 'ready' && start === undefined) return 'the node is cordoned and down';
   if (node.health === 'no-network' && !hasNetwork) return 'the cluster has no Pod network yet';
   return undefined;
 }
@@ -71,7 +72,8 @@ function judgeNode({ node: { health, detail }, residents }: Trial): Verdict {
   if (health === 'silent' || health === 'unused') return causeOf('kubelet-down', detail || 'the Node has no status');
   if (health === 'failing') return explainKubelet(detail, 'node-failing');
   const [pod] = residents?.failing ?? [];
-  if (pod !== undefined) return causeOf('critical-pod', `${pod.name}: ${pod.error}`);
+  if (pod !== undefined)
+    return { ...explainKubelet(pod.error, 'critical-pod'), evidence: `${pod.name}: ${abridge(pod.error)}` };
   return health === 'ready' ? 'passed' : explainKubelet(detail, 'cni-config');
 }
 

@@ -17,7 +17,7 @@ function formatStep({ step, result, passed, failed, skipped }: StepReport): stri
   const details = [
     ...(result === 'passed' ? [`${STEPS[step]} (${counted(passed.length, 'node')})`] : []),
     ...(result === 'failed' ? [`on ${listNames(failed.flatMap(({ nodes }) => nodes))}`] : []),
-    ...skipped.map(({ reason, nodes }) => (isUniform ? reason : `skipped on ${listNames(nodes)}: ${reason}`)),
+    ...skipped.map(({ reason, nodes }) => (isUniform ? reason : `not tried on ${listNames(nodes)}: ${reason}`)),
   ];
   return `${step.padEnd(9)}${(result === 'failed' ? 'FAILED' : result).padEnd(9)}${details.join('; ')}`;
 }

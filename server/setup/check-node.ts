@@ -44,7 +44,10 @@ async function attempt(api: CheckApi, { name, role }: Machine, say: Say): Promis
     if (role === 'worker') return { steps: await checkFromNode(api.read, name), notes: [] };
     // A machine without a registry has imported its images.
     const options = { nodes: [name], sample: 1, image: defaultImage(), pullPolicy: 'IfNotPresent' } as const;
-    return await runCheck(api, { ...options, timeoutMs: CHECK_LIMITS.setupTimeoutMs, say });
+    const report = await runCheck(api, { ...options, timeoutMs: CHECK_LIMITS.setupTimeoutMs, say });
+    if (report.result !== 'skipped') return report;
+    say(`waiting for the node (${report.steps[0]?.skipped[0]?.reason})`);
+    return undefined;
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     say(`waiting for the API (${printableProse(messageOf(error))})`);

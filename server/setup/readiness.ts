@@ -28,5 +28,6 @@ export function describeAwaitedPod(pod: Pod, error: string | undefined): string 
 export function findLoggedError({ metadata }: Pod, journal: string): string | undefined {
   const isOwn = (line: string): boolean =>
     line.includes('"Error syncing pod') && line.includes(`podUID="${metadata.uid}"`);
-  return / err="(.*)" pod=/.exec(journal.split('\n').findLast(isOwn) ?? '')?.[1]?.replaceAll('\\', '');
+  const error = / err="(.*)" pod=/.exec(journal.split('\n').findLast(isOwn) ?? '')?.[1];
+  return error?.replaceAll('\\', '').replace(/^.*? desc = |"$/g, '');
 }

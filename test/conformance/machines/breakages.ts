@@ -28,11 +28,15 @@ const stopped = (unit: string): Fault => ({
   apply: `sudo systemctl stop ${unit}`,
   repair: `sudo systemctl start ${unit}`,
 });
-const missing = (folder: string, files: string): Fault => ({
-  apply: `mkdir aside; sudo sh -c 'mv ${folder}/${files} aside'`,
-  repair: `sudo cp -p aside/* ${folder}; sudo rm -r aside`,
+const plugin = (config: object): Fault => ({
+  apply: `echo '${JSON.stringify({ cniVersion: '1.0.0', name: 'new', plugins: [config] })}' | sudo tee /etc/cni/net.d/00.conflist`,
+  repair: 'sudo rm /etc/cni/net.d/00.conflist',
 });
 
+const NO_CNI_CONFIG = {
+  apply: "mkdir aside; sudo sh -c 'mv /etc/cni/net.d/* aside'",
+  repair: 'sudo cp aside/* /etc/cni/net.d; sudo rm -r aside',
+};
 const NO_REGISTRY = rule('OUTPUT -p tcp --dport 5000 -j REJECT');
 const NO_SANDBOX = {
   ...NO_REGISTRY,
@@ -43,15 +47,11 @@ const HALF_OF_THE_CALLS = rule(
   'nat',
 );
 
-const BRIDGE = {
+const NEW_RANGE = {
   type: 'bridge',
   bridge: 'cni0',
   isGateway: true,
   ipam: { type: 'host-local', subnet: '10.244.250.0/24' },
-};
-const NEW_RANGE = {
-  apply: `echo '${JSON.stringify({ cniVersion: '1.0.0', name: 'new', plugins: [BRIDGE] })}' | sudo tee /etc/cni/net.d/00.conflist`,
-  repair: 'sudo rm /etc/cni/net.d/00.conflist',
 };
 
 const WEBHOOK = {
@@ -83,8 +83,8 @@ export const ROUNDS: readonly (readonly Breakage[])[] = [
     [2, rule('FORWARD -p tcp --sport 8080 -m length --length 1400: -j DROP'), 'packets', 'mtu'],
   ],
   [
-    [0, missing('/opt/cni/bin', 'host-local'), 'start', 'cni-program'],
-    [1, NEW_RANGE, 'start', 'stale-bridge'],
+    [0, plugin({ type: 'absent' }), 'start', 'cni-program'],
+    [1, plugin(NEW_RANGE), 'start', 'stale-bridge'],
     [2, NO_SANDBOX, 'start', 'sandbox-image'],
   ],
   [[0, WEBHOOK, 'create', 'webhook']],
@@ -93,7 +93,7 @@ export const ROUNDS: readonly (readonly Breakage[])[] = [
     [2, rule('FORWARD -j DROP'), 'network', 'forwarding'],
   ],
   [
-    [0, missing('/etc/cni/net.d', '*'), 'nodes', 'cni-config'],
+    [0, NO_CNI_CONFIG, 'nodes', 'cni-config'],
     [1, stopped('containerd'), 'nodes', 'runtime-down'],
     [2, stopped('kubelet'), 'nodes', 'kubelet-down'],
   ],
