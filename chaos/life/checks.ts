@@ -2,9 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfigMap } from '../../apiserver/api/core/config-map.ts';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { pemBlocks } from '../../base/pem.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { sleep } from '../../io/timers.ts';
 import { reveal, secretsPrefixOf, transformersOf } from '../../server/master/settings/stored-secrets.ts';
 import { adminAccess } from '../../server/master/state/admin-api.ts';
 import { readAuthorities } from '../../server/master/state/keys/authorities.ts';
@@ -27,6 +29,8 @@ interface Secret {
 
 /** The time in which masters repair their files, and informers catch up. */
 const SETTLE_MS = 20_000;
+/** The time in which a leader audits its archive. */
+const AUDIT_MS = 70_000;
 
 export async function checkHealthy(life: Life, informers: readonly Informer[]): Promise<void> {
   const boxes = [...life.wanted];
@@ -42,7 +46,22 @@ export async function checkHealthy(life: Life, informers: readonly Informer[]): 
   });
   for (const fault of faults) life.lab.fail(`the status is clean, but ${fault}`);
   await checkVolumes(life, life.prng.pick(boxes));
-  const { code, output, message } = await life.run(['backup verify']);
+  await checkArchive(life);
+}
+
+/**
+ * Replaced masters may upload until they learn of their successor (docs/backup/generations.md). The status must report
+ * that after the next audit, and the archive must be sound once the conflict has expired.
+ */
+async function checkArchive(life: Life): Promise<void> {
+  let verified = await life.run(['backup verify']);
+  if (life.hadUninformedMajority && verified.output.includes('two clusters wrote')) {
+    const isReported = async (): Promise<boolean> => (await life.status())?.backup?.conflict === true;
+    if (!(await life.until(AUDIT_MS, isReported))) life.lab.fail('the status hides a conflict in the archive');
+    await sleep(life.lab.clock, CLOCK_LIMITS.overMs + AUDIT_MS);
+    verified = await life.run(['backup verify']);
+  }
+  const { code, output, message } = verified;
   if (code !== 0) life.lab.fail(`the archive does not restore: ${message} ${output}`);
 }
 

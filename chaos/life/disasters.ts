@@ -158,7 +158,9 @@ export async function startSuccessor(life: Life, boxes: readonly Box[]): Promise
   }
   const isDecided = (): boolean => boxes.some(({ isReady }) => isReady) || !boxes.some(({ isActive }) => isActive);
   if (!(await life.until(30_000, isDecided))) life.lab.heal({ disturbsSteps: false });
-  for (const box of boxes) if (box.exit?.action === 'give-up-at-restore') await giveUpAtRestore(life, box);
+  const lacksKeys = ({ exit }: Box): boolean => exit?.action === 'give-up-at-restore';
+  await life.until(START_MS, () => isDecided() || boxes.some(lacksKeys));
+  for (const box of boxes) if (lacksKeys(box)) await giveUpAtRestore(life, box);
   await life.until(START_MS, isDecided);
   const ready = boxes.find(({ isReady }) => isReady);
   if (ready !== undefined) await checkVolumes(life, ready);

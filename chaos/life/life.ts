@@ -67,6 +67,8 @@ export class Life {
   archivedSince = 0;
   /** Whether any archive is gone for good. */
   hasLostArchive = false;
+  /** Whether a majority of replaced masters has started while it could not know of its successor. */
+  hadUninformedMajority = false;
   /** The volumes that the operator has retained, each with a revision at which it was about to be destroyed. */
   readonly rescued: { readonly name: string; readonly revision: number; readonly epoch: number }[] = [];
   #names = 0;

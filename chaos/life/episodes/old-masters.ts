@@ -65,6 +65,7 @@ export const returnOldMasters: Episode = async (life, controls) => {
     else uninformed++;
     box.start();
   }
+  life.hadUninformedMajority ||= 2 * uninformed > originals.length;
   const isLate = !isClone && prng.chance(0.15);
   await (isLate ? sleep(lab.clock, 1.2 * GENERATION_LIMITS.probationMs) : life.pause(40_000));
   const continuing = isLate ? await findWritable(life, old) : [];
