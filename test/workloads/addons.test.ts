@@ -50,13 +50,13 @@ describe('the add-ons of one cluster', () => {
     for (const name of ['coredns', 'kube-proxy']) await until(`${RECEIPT}-${name}`, ({ data }) => data);
     assert.equal((await get(`${CORE}/services/kube-dns`)).spec.clusterIP, '10.96.0.10');
     assert.equal((await podOf(DNS)).containers[0].image, 'dns:1');
-    assert.equal((await podOf(PROXY)).containers[0].image, 'registry.k8s.io/kube-proxy:v1.36.0');
+    assert.equal((await podOf(PROXY)).containers[0].image, 'registry.k8s.io/kube-proxy:v1.36.8');
   });
 
   it('follow the release, unless their image was chosen', async () => {
     for (const release of ['1.37', '1.36'] as const) {
       await restart({ ...BOTH, 'coredns-image': 'dns:1' }, release);
-      await until(PROXY, ({ spec }) => spec.template.spec.containers[0].image.endsWith(`:v${release}.0`));
+      await until(PROXY, ({ spec }) => spec.template.spec.containers[0].image.includes(`:v${release}.`));
       assert.equal((await podOf(DNS)).containers[0].image, 'dns:1');
     }
     await until(`${RECEIPT}-kube-proxy`, ({ data }) => data.image === '');

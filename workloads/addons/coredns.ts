@@ -3,19 +3,17 @@ import { configMap } from '../../apiserver/api/core/config-map.ts';
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { service } from '../../apiserver/api/core/service.ts';
 import { clusterRole } from '../../apiserver/api/rbac/cluster-role.ts';
-import { type Features, isAvailable } from '../../apiserver/scheme/features.ts';
+import { imageOf } from '../components.ts';
 import { type Addon, accountParts, chooseImage, NAMESPACE, part, setImage } from './addon.ts';
 
 const NAME = 'coredns';
 const ROLE = 'system:coredns';
-const imageOf = (features: Features): string =>
-  `registry.k8s.io/coredns/coredns:${isAvailable(features, { since: '1.37' }) ? 'v1.14.6' : 'v1.12.1'}`;
 const LABELS = { 'k8s-app': 'kube-dns' };
 const METADATA = { name: NAME, namespace: NAMESPACE, labels: LABELS };
 
 /** CoreDNS, with the names and the layout that kubeadm gives it. */
 export const coreDns: Addon = ({ images, dnsIp }, { tools }) => {
-  const { image, input } = chooseImage(images[NAME], tools.features, imageOf);
+  const { image, input } = chooseImage(images[NAME], tools.features, ({ release }) => imageOf(NAME, release));
   return {
     inputs: { image: input },
     parts: [

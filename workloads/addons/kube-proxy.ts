@@ -4,11 +4,16 @@ import { type Endpoints, endpoints } from '../../apiserver/api/core/endpoints.ts
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Features } from '../../apiserver/scheme/features.ts';
 import { kubernetesVersionOf } from '../../apiserver/version.ts';
+import { imageOf } from '../components.ts';
 import { type Addon, accountParts, chooseImage, type Inputs, NAMESPACE, part, setImage } from './addon.ts';
 import { chooseBalancer } from './balancer.ts';
 
 const NAME = 'kube-proxy';
-const imageOf = ({ release }: Features): string => `registry.k8s.io/kube-proxy:${kubernetesVersionOf(release)}`;
+/**
+ * The receipt names patch 0, so that a new package replaces no image on nodes that may have no registry. `keelson setup
+ * update` raises the patch.
+ */
+const firstImageOf = ({ release }: Features): string => `registry.k8s.io/kube-proxy:${kubernetesVersionOf(release)}`;
 const CONFIG =
   'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\nclusterCIDR: ""\nmode: ""\n';
 
@@ -23,7 +28,8 @@ export const kubeProxy: Addon = ({ images, clusterCidr, apiHosts }, { tools, app
   const { servers, port } = apiServersOf(tools.get(endpoints, 'default', 'kubernetes'), applied);
   const sharedHosts = apiHosts.filter((host) => !servers.split(',').includes(host));
   const { balancer, ...trial } = chooseBalancer(tools, { applied, sharedHosts });
-  const { image, input } = chooseImage(images[NAME], tools.features, imageOf);
+  const { input } = chooseImage(images[NAME], tools.features, firstImageOf);
+  const image = images[NAME] || imageOf(NAME, tools.features.release);
   const labels = { 'k8s-app': NAME };
   const metadata = { name: NAME, namespace: NAMESPACE, labels };
   return {
