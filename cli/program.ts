@@ -62,7 +62,7 @@ Examples:
     forkCommand(exit),
     memberCommand(),
     apiServerCommand(exit, async (given) => (await import('./run/apiserver-process.ts')).runApiServerProcess(given)),
-    setupCommand(),
+    setupCommand(exit),
     serverCommand(exit),
     balanceCommand(exit),
     consoleCommand(exit),

@@ -71,6 +71,7 @@ export const COMMAND_NAMES = [
   'setup join-commands',
   'setup master',
   'setup undo',
+  'setup update',
   'setup worker',
   'snapshot import',
   'snapshot inspect',

@@ -9,27 +9,75 @@ export const SETUP_DEFAULTS = {
   'node-monitor-grace-period': '30s',
 } as const;
 
+/** Replaces `cluster-cidr` if the first master has an IPv6 address. */
+export const IPV6_POD_RANGE = 'fd00:10:244::/56';
+
 export const SETUP_UNDO_FLAGS = {
   'dry-run': { type: 'switch', help: 'check the machine, print the steps, and change nothing' },
+} as const;
+
+export const SETUP_JOIN_COMMANDS_FLAGS = {
+  ttl: { type: 'period', help: "how long the tokens work; a master's at most 24h", default: '24h' },
+} as const;
+
+const versionFlag = (program: string) =>
+  ({ type: 'text', value: 'VERSION', help: `the version of ${program} to install and keep, or default` }) as const;
+
+/** The flags of both a setup and an update. */
+export const SETUP_MACHINE_FLAGS = {
+  'advertise-address': {
+    type: 'text',
+    value: 'IP',
+    help: 'the address at which the others reach it (default: that of the route to --join, or of the default route)',
+  },
+  install: { type: 'switch', help: 'install containerd, runc, the kubelet and kubeadm if they are missing or too old' },
+  mirror: { type: 'text', value: 'URL', help: 'makes --install fetch https://HOST/PATH from URL/HOST/PATH' },
+  'containerd-version': versionFlag('containerd'),
+  'runc-version': versionFlag('runc'),
+  'kubelet-version': versionFlag('the kubelet, kubeadm and kubectl'),
+  'reserved-memory': {
+    type: 'text',
+    value: 'SIZE',
+    help: "the memory that Pods may not use, such as 2Gi (default: depends on the machine's role and size)",
+  },
+  'ignore-preflight-errors': {
+    type: 'list',
+    value: 'NAMES',
+    help: 'checks of this command or of kubeadm whose errors are only warnings, such as Ranges',
+  },
+  ...SETUP_UNDO_FLAGS,
 } as const;
 
 export const SETUP_WORKER_FLAGS = {
   join: { type: 'list', value: 'ADDRESSES', help: 'masters of the cluster to join' },
   'token-file': { type: 'text', value: 'FILE', help: 'a file with the token for --join; - is standard input' },
   name: { type: 'text', value: 'NAME', help: 'the name of this machine in the cluster (default: its host name)' },
-  'advertise-address': {
+  'cloud-provider': {
     type: 'text',
-    value: 'IP',
-    help: 'the address at which the others reach it (default: that of the route to --join, or of the default route)',
+    value: 'NAME',
+    choices: ['external'],
+    help: 'let a cloud-controller-manager initialize the node',
   },
-  install: { type: 'switch', help: 'install containerd, the kubelet and kubeadm if they are missing or too old' },
-  mirror: { type: 'text', value: 'URL', help: 'makes --install fetch https://HOST/PATH from URL/HOST/PATH' },
-  'ignore-preflight-errors': {
-    type: 'list',
-    value: 'NAMES',
-    help: 'checks of this command or of kubeadm whose errors are only warnings, such as Swap',
+  'node-labels': { type: 'list', value: 'KEY=VALUE', help: 'labels with which the node registers' },
+  'node-taints': { type: 'list', value: 'KEY=VALUE:EFFECT', help: 'taints with which the node registers' },
+  'kubelet-arg': { type: 'list', separator: '\n', value: 'NAME=VALUE', help: 'a flag of the kubelet; repeatable' },
+  ...SETUP_MACHINE_FLAGS,
+} as const;
+
+export const SETUP_UPDATE_FLAGS = {
+  package: { type: 'text', value: 'FILE', help: "Keelson's new Debian package, RPM or archive" },
+  drain: { type: 'switch', help: 'drain the node before its kubelet or runtime changes', default: 'true' },
+  'wait-for-masters': { type: 'switch', help: 'on a master, wait while another one is down', default: 'true' },
+  timeout: { type: 'duration', help: 'how long to wait for the other masters, and for the drain', default: '10m' },
+  masters: { type: 'list', value: 'ADDRESSES', help: 'the addresses of all masters, after they have changed' },
+  'token-file': {
+    type: 'text',
+    value: 'FILE',
+    help: "a worker's token, if the cluster rejects this node's credentials; - is standard input",
   },
-  ...SETUP_UNDO_FLAGS,
+  ...SETUP_MACHINE_FLAGS,
+  'advertise-address': { type: 'text', value: 'IP', help: "this machine's address, after it has changed" },
+  install: { type: 'switch', help: 'update containerd, runc and the kubelet (default: as in the setup)' },
 } as const;
 
 /** The flags that are settings of `keelson server` with the same name. */
@@ -73,6 +121,7 @@ const SETUP_RESTORE_FLAGS = {
 
 export const SETUP_MASTER_FLAGS = {
   ...SETUP_WORKER_FLAGS,
+  schedulable: { type: 'switch', help: 'run applications on this master too' },
   ...SETUP_SETTING_FLAGS,
   'backup-credentials-file': {
     type: 'text',

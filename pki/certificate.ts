@@ -265,6 +265,21 @@ function signed(certificate: ToBeSigned, key: KeyObject): Buffer {
   return sequence(body, algorithm, bitString(signWithFixedSize(body, key)));
 }
 
+/** Creates a key, and a request for its certificate (RFC 2986). */
+export function createRequest(subject: Subject): { readonly requestPem: string; readonly keyPem: string } {
+  const { publicKey, privateKey } = createKeys();
+  const version = unsignedInteger(Buffer.of(0));
+  const body = sequence(
+    version,
+    encodeSubject(subject),
+    publicKey.export({ type: 'spki', format: 'der' }),
+    explicit(0),
+  );
+  const algorithm = sequence(objectIdentifier(OID.ecdsaWithSha256));
+  const request = sequence(body, algorithm, bitString(signWithFixedSize(body, privateKey)));
+  return { requestPem: pem('CERTIFICATE REQUEST', request), keyPem: keyPem(privateKey) };
+}
+
 /** The size of about half of all P-256 signatures in DER. */
 const P256_SIGNATURE_BYTES = 71;
 

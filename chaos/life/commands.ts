@@ -68,6 +68,7 @@ export const COMMANDS = {
   'setup join-commands': NEEDS_SYSTEMD,
   'setup master': NEEDS_SYSTEMD,
   'setup undo': NEEDS_SYSTEMD,
+  'setup update': NEEDS_SYSTEMD,
   'setup worker': NEEDS_SYSTEMD,
   adopt: NEEDS_ETCD,
   'takeover abandon': NEEDS_ETCD,

@@ -1,5 +1,11 @@
 import { Command } from 'commander';
-import { SETUP_MASTER_FLAGS, SETUP_UNDO_FLAGS, SETUP_WORKER_FLAGS } from '../../config/setup-flags.ts';
+import {
+  SETUP_JOIN_COMMANDS_FLAGS,
+  SETUP_MASTER_FLAGS,
+  SETUP_UNDO_FLAGS,
+  SETUP_UPDATE_FLAGS,
+  SETUP_WORKER_FLAGS,
+} from '../../config/setup-flags.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
@@ -12,10 +18,11 @@ Examples:
   sudo keelson setup master --install --dry-run
   sudo keelson setup master --install --backup-url s3://backups/prod --backup-credentials-file s3.env
   sudo keelson setup master --install --restore latest --backup-url s3://backups/prod --backup-key-file backup.key
-  echo TOKEN | sudo keelson setup worker --install --join 10.0.0.1 --token-file -`;
+  echo TOKEN | sudo keelson setup worker --install --join 10.0.0.1 --token-file -
+  sudo keelson setup update --package keelson.deb`;
 
 /** `keelson setup`: turns a machine with systemd into a master or a worker. */
-export function setupCommand(): Command {
+export function setupCommand(exit: (code: number) => void): Command {
   const master = leafCommand('setup master')
     .summary('create or restore a cluster on this machine, or join one as a master')
     .description(
@@ -28,7 +35,7 @@ export function setupCommand(): Command {
   master.action(async () => (await load()).setUp('master', ofMaster, say));
   worker.action(async () => (await load()).setUp('worker', ofWorker, say));
   const command = new Command('setup').summary('turn this machine into a master or a worker');
-  for (const each of [master, worker, joinCommands(), undoCommand()])
+  for (const each of [master, worker, joinCommands(), updateCommand(exit), undoCommand()])
     command.addCommand(each.allowExcessArguments(false));
   return command.addHelpText('after', EXAMPLES);
 }
@@ -38,7 +45,24 @@ function joinCommands(): Command {
     'print the commands for further machines, with new tokens',
   );
   const print = addOutput(command);
-  return command.action(async () => (await load()).printJoinCommands(print));
+  const given = addSettings(command, SETUP_JOIN_COMMANDS_FLAGS);
+  return command.action(async () => {
+    const ttlMs = parseFlags(SETUP_JOIN_COMMANDS_FLAGS, given).get('ttl');
+    await (await load()).printJoinCommands(ttlMs, print);
+  });
+}
+
+function updateCommand(exit: (code: number) => void): Command {
+  const command = leafCommand('setup update')
+    .summary("bring this machine's package, programs, files and credentials up to date")
+    .description(
+      'Updates this machine, checks it, and returns it to service. Run it on one machine after the other, masters first. It can be repeated.',
+    );
+  const given = addSettings(command, SETUP_UPDATE_FLAGS);
+  return command.action(async () => {
+    const { update } = await import('../../server/setup/update/command.ts');
+    exit(await update(given, say));
+  });
 }
 
 function undoCommand(): Command {

@@ -68,6 +68,7 @@ const PLACES: Readonly<Record<Exclude<CommandName, `chaos ${string}`>, Place>> =
   'setup join-commands': 'caller',
   'setup master': 'caller',
   'setup undo': 'caller',
+  'setup update': 'caller',
   'setup worker': 'caller',
   'snapshot import': 'restore',
   'snapshot inspect': 'none',

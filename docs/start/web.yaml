@@ -13,7 +13,17 @@ spec:
     metadata:
       labels: {app: web}
     spec:
-      # The Pods of each version are spread over the workers that are up.
+      # The Pods prefer workers, but also run on masters, so that a cluster of any size can take them.
+      tolerations:
+        - {key: node-role.kubernetes.io/control-plane, operator: Exists}
+      affinity:
+        nodeAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              preference:
+                matchExpressions:
+                  - {key: node-role.kubernetes.io/control-plane, operator: DoesNotExist}
+      # The Pods of each version are spread over the nodes that are up.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -47,3 +57,13 @@ spec:
   selector: {app: web}
   ports:
     - {port: 80, targetPort: 8080, nodePort: 30080}
+---
+# A drain evicts a Pod only while the others are ready.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: web
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: web}

@@ -11,12 +11,12 @@ import { requireRecord } from '../master/state/directory.ts';
 import { onStore } from '../master/state/store-client.ts';
 import { findPodError, isCritical, isKubeProxy, isReady, mayBePlugin } from '../nodes/pod-state.ts';
 import { checkNode } from './check-node.ts';
-import { hasFiles } from './inspect.ts';
 import { MASTER } from './join-commands.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Choices, Role, Say } from './model.ts';
 import { BALANCER, NODE } from './places.ts';
 import { query } from './program.ts';
+import { hasFiles } from './read.ts';
 import { describeAwaitedPod, findAwaited, findLoggedError, NETWORK } from './readiness.ts';
 import { waitFor } from './wait.ts';
 
@@ -70,7 +70,9 @@ async function awaitReadiness({ name, role }: Machine, say: Say): Promise<'ready
     return lacksPlugin ? undefined : awaited;
   };
   // On a master too, this shows that the balancer and the kubelet's credentials work. Those may not exist yet.
-  await waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, unit: 'kubelet' }, () => withApi('worker', look));
+  await waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, advice: 'see journalctl -u kubelet' }, () =>
+    withApi('worker', look),
+  );
   return lacksPlugin ? 'no-network' : 'ready';
 }
 

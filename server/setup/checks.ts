@@ -1,40 +1,44 @@
+import { isDeepStrictEqual } from 'node:util';
 import { contains, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { minorOf } from '../../apiserver/scheme/releases.ts';
-import type { Lacks } from './install.ts';
+import { isOlder } from '../../base/semantic-version.ts';
+import { oldestContainerdFor } from '../../workloads/components.ts';
+import { cgroupDriverOf } from './containerd.ts';
+import { conflict, error, warning, withIgnored } from './findings.ts';
+import { checkFirewall } from './firewall.ts';
+import { finalVersionOf, hasEscapes, isInstalledByHand, kubeletReleaseOf, type Lacks, MAX_SKEW } from './lacks.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Facts, Finding, Situation } from './model.ts';
+import { MIB, reservedMibOf } from './memory.ts';
+import { type Facts, type Finding, INSTALLABLE, type Situation } from './model.ts';
 import { FILES, NODE } from './places.ts';
-import { isWritable, stateOf, when } from './steps.ts';
+import { isWritable } from './steps.ts';
 
-const finding =
-  (level: Finding['level']) =>
-  (name: string, isFound: boolean, text: string): readonly Finding[] =>
-    when(isFound, { name, level, text });
-
-/** Each returns a finding of its level if the condition holds. */
-export const [warning, error, conflict] = [finding('warning'), finding('error'), finding('conflict')];
+const PRIVATE_RANGES = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
 
 /** Returns everything that would keep the machine from becoming ready. */
-export function checkMachine(situation: Situation, lacks: Lacks): readonly Finding[] {
-  const { ignored } = situation.request;
-  const isIgnored = ({ level, name }: Finding): boolean =>
-    level === 'error' && (ignored.includes('all') || ignored.includes(name.toLowerCase()));
-  return [
+export const checkMachine = (situation: Situation, lacks: Lacks): readonly Finding[] =>
+  withIgnored(situation.request, [
     ...checkOwnership(situation),
     ...checkSystem(situation),
+    ...checkReservation(situation),
     ...checkNetwork(situation),
+    ...checkFirewall(situation),
     ...checkContainerd(situation.facts),
     ...checkPrograms(situation, lacks),
-  ].map((each) => (isIgnored(each) ? { ...each, level: 'warning' } : each));
-}
+  ]);
 
-/** Returns the cgroup driver of containerd, which the kubelet must share. */
-export const cgroupDriverOf = (facts: Facts): 'systemd' | 'cgroupfs' =>
-  isWritable(facts, FILES.containerd) || /SystemdCgroup = true/.test(facts.containerd.config) ? 'systemd' : 'cgroupfs';
+/** A kubelet does not start if nothing is left for Pods. */
+export function checkReservation(situation: Situation): readonly Finding[] {
+  const totalMib = Math.floor(situation.facts.memoryBytes / MIB);
+  const text = `--reserved-memory must leave Pods at least a tenth of this machine's ${totalMib} MiB`;
+  return conflict('Mem', reservedMibOf(situation) > 0.9 * totalMib, text);
+}
 
 function checkOwnership({ facts, request, cluster }: Situation): readonly Finding[] {
   const { setup } = facts.record;
   const isRenamed = facts.isNode && setup !== undefined && setup.choices.name !== request.name;
+  const differs = (name: 'registration' | 'versions' | 'reservedMib'): boolean =>
+    facts.isNode && setup?.isComplete === true && !isDeepStrictEqual(request[name] ?? {}, setup.choices[name] ?? {});
   const isMoved = request.address !== undefined && request.address !== cluster.address;
   return [
     ...conflict(
@@ -47,7 +51,18 @@ function checkOwnership({ facts, request, cluster }: Situation): readonly Findin
       !setup && facts.hasStaticPods,
       `${NODE.manifests} has static Pods; to replace a master of kubeadm, see keelson adopt --help`,
     ),
-    ...conflict('Identity', isRenamed || isMoved, 'setup cannot change the name or address of a machine in a cluster'),
+    ...conflict('Identity', isRenamed, 'setup cannot change the name of a machine in a cluster'),
+    ...conflict('Identity', isMoved, 'to change the address, run sudo keelson setup update --advertise-address IP'),
+    ...conflict(
+      'Identity',
+      differs('registration'),
+      'labels, taints and flags count only when a node joins; use kubectl label, kubectl taint or /etc/default/kubelet',
+    ),
+    ...conflict(
+      'Identity',
+      differs('versions') || differs('reservedMib'),
+      "to change a node's versions or reserved memory, run sudo keelson setup update",
+    ),
     ...conflict(
       'Package',
       !facts.units['keelson-server'] || !facts.units['keelson-balance'],
@@ -61,24 +76,31 @@ function checkSystem({ facts, request }: Situation): readonly Finding[] {
   const missing = ['cpu', 'cpuset', 'memory', 'pids'].filter((name) => controllers?.includes(name) === false);
   const isSmall = request.role === 'master' && facts.memoryBytes < SETUP_LIMITS.masterMemoryBytes;
   return [
+    ...warning('Swap', facts.hasSwap && !facts.isNode, 'Pods will not use the swap, but Secrets may be written to it'),
     ...error(
-      'Swap',
-      facts.hasSwap,
-      'the kubelet does not start with swap; run swapoff -a, and remove it from /etc/fstab',
+      'Modules',
+      facts.lacksModules,
+      `the running kernel lacks ${facts.missingModules.join(' or ')}; install its extra modules, or reboot after a kernel's update`,
     ),
     ...error('SystemVerification', !controllers, 'cgroup v2 is off; boot with systemd.unified_cgroup_hierarchy=1'),
     ...error('SystemVerification', missing.length > 0, `these cgroup controllers are missing: ${missing.join(', ')}`),
     ...warning('Mem', isSmall, 'a master should have at least 2 GB of memory'),
-    ...warning('Firewalld', facts.activeUnits.includes('firewalld'), "firewalld is active; open the cluster's ports"),
   ];
 }
 
-function checkNetwork({ facts, cluster }: Situation): readonly Finding[] {
+function checkNetwork({ facts, cluster, request }: Situation): readonly Finding[] {
   const { networks, busyPorts, activeUnits, record } = facts;
   const isLocal = networks.some((network) => network.startsWith(`${cluster.address}/`));
+  const isPrivate = (network: string): boolean => PRIVATE_RANGES.some((range) => overlaps(range, network));
+  const isPublic = networks.some((network) => network.startsWith(`${cluster.address}/`) && !isPrivate(network));
   const remedy = 'a new cluster takes other ranges with --cluster-cidr and --set service-cluster-ip-range=CIDR';
   return [
     ...conflict('Address', !isLocal, `${cluster.address} is not an address of this machine`),
+    ...warning(
+      'Address',
+      !facts.isNode && request.address === undefined && isPublic && networks.some(isPrivate),
+      `${cluster.address} is public, and the Pods' traffic is not encrypted; --advertise-address chooses a private address`,
+    ),
     ...busyPorts.flatMap(({ port, unit }) =>
       error(
         `Port-${port}`,
@@ -104,31 +126,35 @@ function overlaps(...texts: readonly [string, string]): boolean {
 }
 
 /** A configuration of the user's is kept, so it must work for Kubernetes. */
-function checkContainerd(facts: Facts): readonly Finding[] {
+export function checkContainerd(facts: Facts): readonly Finding[] {
   if (isWritable(facts, FILES.containerd)) return [];
   const { config } = facts.containerd;
   const about = (problem: string): string => `${FILES.containerd} ${problem}; correct it, or move it away`;
-  const folder = /bin_dir = ["']([^"']+)/.exec(config)?.[1] ?? NODE.cniPrograms;
+  const settings = config.match(/^\s*bin_dirs? = .*\/.*/gm) ?? [];
+  const folder = /\/[^"']*/.exec(settings.join())?.[0];
   if (config === '') return error('Containerd', true, about('exists, but no containerd can read it'));
   return [
     ...error('Containerd', /disabled_plugins = .*\bcri["']/.test(config), about('disables the plugin cri')),
     ...error(
       'Containerd',
-      folder !== NODE.cniPrograms,
+      settings[0]?.includes(NODE.cniPrograms) === false,
       about(`looks for network plugins in ${folder} instead of ${NODE.cniPrograms}`),
     ),
     ...warning('Containerd', cgroupDriverOf(facts) !== 'systemd', about('should set SystemdCgroup = true')),
   ];
 }
 
-function checkPrograms({ facts, request, cluster }: Situation, lacks: Lacks): readonly Finding[] {
-  const problems = [...lacks.containerd, ...lacks.kubernetes, ...lacks.packages.map((name) => `${name} is missing`)];
+/** Returns the problems with the programs that the machine has, or would get. */
+export function checkPrograms(situation: Situation, lacks: Lacks): readonly Finding[] {
+  const { facts, request } = situation;
+  const problems = [
+    ...INSTALLABLE.flatMap((name) => lacks[name]),
+    ...lacks.packages.map((name) => `${name} is missing`),
+  ];
   const canInstall = facts.programs.some((name) => name === 'apt-get' || name === 'dnf');
-  const remedy = canInstall ? 'add --install, or take the steps above' : 'without apt or dnf, install them yourself';
-  const { kubelet = [1, 0] } = facts.versions;
-  const unit = facts.units['containerd'] ?? '';
-  const isByHand = facts.containerd.path.startsWith('/usr/local/') || unit.startsWith('/etc/');
-  const isInUse = (isByHand && stateOf(facts, FILES.containerdUnit) !== 'own') || facts.activeUnits.includes('docker');
+  const remedy = canInstall ? 'add --install, or install them yourself' : 'without apt or dnf, install them yourself';
+  const replaces = (name: 'containerd' | 'runc'): boolean => request.installs && lacks[name].length > 0;
+  const isOfDocker = facts.activeUnits.includes('docker') && !facts.paths.containerd.startsWith('/usr/local/');
   return [
     ...(request.installs ? conflict : error)(
       'Programs',
@@ -137,13 +163,48 @@ function checkPrograms({ facts, request, cluster }: Situation, lacks: Lacks): re
     ),
     ...conflict(
       'Containerd',
-      request.installs && lacks.containerd.length > 0 && isInUse,
-      'setup does not replace a containerd that you have installed by hand, or that Docker uses; upgrade it',
+      replaces('containerd') && isOfDocker,
+      `${lacks.containerd[0]}, and Docker uses it. Either remove both (apt-get purge docker.io containerd), or replace them with docker-ce and containerd.io from Docker's repository`,
     ),
+    ...(['containerd', 'runc'] as const).flatMap((name) =>
+      conflict(
+        'Programs',
+        replaces(name) && isInstalledByHand(name, facts),
+        `${lacks[name][0]}, but setup does not replace what you have installed by hand; upgrade or remove it`,
+      ),
+    ),
+    ...checkVersions(situation, lacks),
+  ];
+}
+
+function checkVersions(situation: Situation, lacks: Lacks): readonly Finding[] {
+  const { facts, request, cluster } = situation;
+  const { versions = {} } = request;
+  const kubelet = finalVersionOf('kubelet', situation, lacks);
+  const runc = finalVersionOf('runc', situation, lacks);
+  const oldest = oldestContainerdFor(kubelet[1]);
+  const skew = minorOf(cluster.release) - kubelet[1];
+  const isSupported = skew >= 0 && skew <= MAX_SKEW && versions.kubelet?.startsWith(`${kubeletReleaseOf(situation)}.`);
+  return [
     ...error(
       'KubeletVersion',
-      !facts.isNode && kubelet[1] > minorOf(cluster.release),
+      !facts.isNode && skew < 0 && versions.kubelet === undefined,
       `the kubelet ${kubelet.join('.')} is newer than the cluster's Kubernetes ${cluster.release}; remove it`,
+    ),
+    ...conflict(
+      'KubeletVersion',
+      versions.kubelet !== undefined && !isSupported,
+      `--kubelet-version ${versions.kubelet} does not fit the cluster's Kubernetes ${cluster.release}`,
+    ),
+    ...conflict(
+      'Containerd',
+      versions.containerd !== undefined && isOlder(finalVersionOf('containerd', situation, lacks), oldest),
+      `--containerd-version must be at least ${oldest.join('.')} for the kubelet ${kubelet.join('.')}`,
+    ),
+    ...warning(
+      'Runc',
+      hasEscapes(runc),
+      `containers can escape from runc ${runc.join('.')} (CVE-2025-31133); upgrade it, or run sudo keelson setup update --install`,
     ),
   ];
 }

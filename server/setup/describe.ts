@@ -18,6 +18,12 @@ function describeStep(step: Step): readonly string[] {
       return [`write ${step.path}`, ...(step.text.match(/^[^#\n].*/gm) ?? []).map((line) => `    ${line}`)];
     case 'remove':
       return [`remove ${step.path}`];
+    case 'edit':
+      return [`in ${step.path}, ${step.text === '' ? `remove /${step.pattern.source}/` : `set ${step.text}`}`];
+    case 'verify':
+      return [`compare the SHA-256 of ${step.path} with ${Object.values(step.expected).join()}`];
+    case 'optional':
+      return step.steps.flatMap(describeStep);
     case 'run':
       return [step.argv.map(shellWord).join(' ')];
     case 'keelson':

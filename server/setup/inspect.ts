@@ -1,29 +1,32 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { networkInterfaces, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { versionIn } from '../../base/semantic-version.ts';
 import { Settings } from '../../config/settings.ts';
 import { addressesOf } from '../master/state/derived-settings.ts';
 import { hasStore, pathsOf, readRecord, restoringFileOf } from '../master/state/directory.ts';
+import { familyOf, secondaryAddress } from '../master/state/ip-families.ts';
 import { bindOnce } from '../process/preflight.ts';
 import { hashFiles } from './ledger.ts';
-import type { Choices, Facts, SetupRecord, Version } from './model.ts';
+import type { Choices, ClusterView, Facts, SetupRecord } from './model.ts';
 import { BALANCER_PORT, DATA_DIRECTORY, FILES, KUBELET_PORT, NODE, SERVICE_USER } from './places.ts';
-import { query, SYSTEM_PATH } from './program.ts';
+import { locate, query, SYSTEM_PATH, succeeds } from './program.ts';
+import { readProxy } from './proxy.ts';
+import { hasFiles, listFiles, readIfAny } from './read.ts';
 import { when } from './steps.ts';
 
 const PROGRAMS = ['apt-get', 'dnf', 'runc', 'iptables', 'modprobe', 'kubectl', 'curl', 'tar'];
 const UNITS = ['keelson-server', 'keelson-balance', 'containerd', 'kubelet', 'firewalld', 'docker'];
 const UNIT_PATH = ['/etc', '/usr/local/lib', '/usr/lib', '/lib'].map((prefix) => `${prefix}/systemd/system`);
-/** The interfaces of a Pod network, which stay after an undo. */
+/** The interfaces of a Pod network. */
 const POD_INTERFACE = /^(?:cni|flannel|cali|cilium|tunl|vxlan|kube-)/;
 
 /** Observes the machine, and changes nothing. */
 export async function inspectMachine(record: SetupRecord, choices: Choices): Promise<Facts> {
-  const [containerd, kubelet, kubeadm, config, states, user, administrator, busyPorts] = await Promise.all([
-    query('containerd', '--version'),
-    query('kubelet', '--version'),
-    query('kubeadm', 'version', '--output=short'),
-    query('containerd', 'config', 'dump'),
+  const [versions, containerd, modules, states, user, administrator, busyPorts] = await Promise.all([
+    readVersions(),
+    inspectContainerd(),
+    inspectModules(),
     query('systemctl', 'is-active', ...UNITS),
     query('getent', 'passwd', SERVICE_USER),
     findAdministrator(),
@@ -36,14 +39,16 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
     hashes: hashFiles([...Object.values(FILES), ...Object.keys(record.files), administrator.kubeconfig]),
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     programs: PROGRAMS.filter((name) => locate(SYSTEM_PATH, name)),
-    versions: { containerd: versionIn(containerd), kubelet: versionIn(kubelet), kubeadm: versionIn(kubeadm) },
-    containerd: { path: locate(SYSTEM_PATH, 'containerd') ?? '', config },
+    versions,
+    paths: { containerd: locate(SYSTEM_PATH, 'containerd') ?? '', runc: locate(SYSTEM_PATH, 'runc') ?? '' },
+    containerd,
+    kubeletSettings: readAll([NODE.kubeletConfig, ...listFiles(NODE.kubeletDropIns, '.conf')]),
+    proxy: readProxy(),
     units: Object.fromEntries(UNITS.map((name) => [name, locate(UNIT_PATH, `${name}.service`)]).filter(([, at]) => at)),
     activeUnits: UNITS.filter((_, i) => states.split('\n')[i]?.startsWith('activ')),
-    missingModules: [
-      ...when(!readIfAny('/proc/filesystems')?.includes('overlay'), 'overlay'),
-      ...when(!existsSync('/proc/sys/net/bridge'), 'br_netfilter'),
-    ],
+    hasUfw: /^ENABLED=yes/m.test(readIfAny('/etc/ufw/ufw.conf') ?? ''),
+    ...modules,
+    podInterfaces: readIfAny('/proc/net/dev')?.match(/(?<=^ *)(?:cni0|flannel(?:-v6)?\.1)(?=:)/gm) ?? [],
     controllers: readIfAny('/sys/fs/cgroup/cgroup.controllers')?.split(/\s/),
     hasSwap: /^\//m.test(readIfAny('/proc/swaps') ?? ''),
     memoryBytes: totalmem(),
@@ -59,20 +64,45 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
   };
 }
 
-/** Returns a file's text, or undefined if it does not exist. */
-export const readIfAny = (path: string): string | undefined =>
-  existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+/** Returns the kubelet's --node-ip, which has both families in a cluster that has both. */
+export function nodeIpOf({ address, ranges }: ClusterView): string {
+  const isDualStack = ranges.some((range) => familyOf(range) !== familyOf(address));
+  return [address, (isDualStack && secondaryAddress(address)) || []].flat().join();
+}
 
-/** Reports whether a directory has entries that are not hidden. */
-export const hasFiles = (path: string): boolean =>
-  existsSync(path) && readdirSync(path).some((name) => !name.startsWith('.'));
+const readAll = (paths: readonly string[]): string =>
+  paths
+    .filter((path) => path !== FILES.kubeletDefaults)
+    .map(readIfAny)
+    .join('\n');
 
-const locate = (folders: readonly string[], name: string): string | undefined =>
-  folders.map((folder) => join(folder, name)).find(existsSync);
+async function readVersions(): Promise<Facts['versions']> {
+  const texts = await Promise.all([
+    query('containerd', '--version'),
+    query('runc', '--version'),
+    query('kubelet', '--version'),
+    query('kubeadm', 'version', '--output=short'),
+  ]);
+  const [containerd, runc, kubelet, kubeadm] = texts.map(versionIn);
+  return { containerd, runc, kubelet, kubeadm };
+}
 
-function versionIn(text: string): Version | undefined {
-  const found = /(\d+)\.(\d+)\.\d/.exec(text);
-  return found === null ? undefined : [Number(found[1]), Number(found[2])];
+const inspectContainerd = async (): Promise<Facts['containerd']> => ({
+  config: await query('containerd', 'config', 'dump'),
+  dropIns: readAll(listFiles(NODE.containerdDropIns, '.toml')),
+  hasProxy: /_proxy=/i.test(await query('systemctl', 'show', '--property=Environment', 'containerd')),
+});
+
+async function inspectModules(): Promise<Pick<Facts, 'missingModules' | 'lacksModules'>> {
+  const missingModules = [
+    ...when(!readIfAny('/proc/filesystems')?.includes('overlay'), 'overlay'),
+    ...when(!existsSync('/proc/sys/net/bridge'), 'br_netfilter'),
+  ];
+  const canAsk = missingModules.length > 0 && locate(SYSTEM_PATH, 'modprobe') !== undefined;
+  return {
+    missingModules,
+    lacksModules: canAsk && !(await succeeds('modprobe', '--dry-run', '--all', ...missingModules)),
+  };
 }
 
 async function findAdministrator(): Promise<Facts['administrator']> {

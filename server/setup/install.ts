@@ -1,120 +1,153 @@
-/** Decides which of upstream's programs a machine lacks, and how to install them. */
+/** The steps that install upstream's programs, with apt or else with dnf. */
 
-import { minorOf } from '../../apiserver/scheme/releases.ts';
+import type { Release } from '../../apiserver/scheme/releases.ts';
+import { COMPONENTS, downloadsOf, type Program, type ProgramName, packagesOf } from '../../workloads/components.ts';
+import { CONTAINERD_UNIT } from './containerd.ts';
 import { publicFile } from './contents.ts';
-import type { Situation, Step, Version } from './model.ts';
-import { FILES, NODE } from './places.ts';
-import { remove, run, stateOf, when, write } from './steps.ts';
+import { kubeletReleaseOf, type Lacks, wantedVersionOf } from './lacks.ts';
+import type { Choices, Facts, FileSpec, Situation, Step } from './model.ts';
+import { FILES } from './places.ts';
+import { optional, remove, run, when, write } from './steps.ts';
 
-export const CONTAINERD_VERSION = '2.3.9';
 const DOWNLOADS = '/var/cache/keelson-setup';
+const RUNC = '/usr/local/sbin/runc';
 const APT_KEY = '/etc/apt/keyrings/keelson-kubernetes.asc';
-const KUBERNETES_PACKAGES = ['kubelet', 'kubeadm', 'kubectl'];
-/** A kubelet may be this many releases older than the API. Source: Kubernetes' version skew policy. */
-const MAX_SKEW = 3;
+const HELD = ['kubelet', 'kubeadm', 'kubectl'];
+/** Otherwise dpkg asks about a file that the user has written, such as /etc/default/kubelet. */
+const KEEP_FILES = '--force-confold';
 
-/** Containers outlive a restart of containerd, which manages their cgroups itself. */
-const CONTAINERD_UNIT = publicFile(FILES.containerdUnit, [
-  ...['[Unit]', 'Description=containerd', 'After=network.target systemd-modules-load.service'],
-  ...['[Service]', 'Type=notify', 'ExecStart=/usr/local/bin/containerd', 'Restart=always', 'RestartSec=2s'],
-  ...['KillMode=process', 'Delegate=yes', 'TasksMax=infinity', 'OOMScoreAdjust=-999'],
-  ...['[Install]', 'WantedBy=multi-user.target'],
-]);
+type Source = Pick<Choices, 'mirror'>;
 
-/** What is wrong with each group of programs, as clauses. */
-export interface Lacks {
-  readonly containerd: readonly string[];
-  readonly kubernetes: readonly string[];
-  /** The names of the distribution's packages. */
-  readonly packages: readonly string[];
-}
+export const hasApt = ({ programs }: Facts): boolean => programs.includes('apt-get');
 
-/** Returns the programs that are missing or too old. */
-export function findLacks({ facts, cluster, request }: Situation): Lacks {
-  const { versions, programs, units } = facts;
-  const served = minorOf(cluster.release);
-  const kubernetes = [
-    ...checkVersion('kubelet', units['kubelet'] ? versions.kubelet : undefined, [1, served - MAX_SKEW]),
-    ...checkVersion('kubeadm', versions.kubeadm, [1, served - MAX_SKEW]),
-    ...when(request.role === 'master' && !programs.includes('kubectl'), 'kubectl is missing'),
-    ...when(!facts.hasCniPrograms, `the programs in ${NODE.cniPrograms} are missing`),
-  ];
-  const kubelet = kubernetes.length > 0 ? served : (versions.kubelet?.[1] ?? served);
-  const oldest: Version = kubelet >= 36 ? [2, 0] : [1, kubelet === 35 ? 7 : 6];
-  const containerd = [
-    ...checkVersion('containerd', units['containerd'] ? versions.containerd : undefined, oldest),
-    ...when(stateOf(facts, FILES.unpacking) === 'own', 'the installation of containerd was interrupted'),
-  ];
-  const packages = [
-    ...['runc', 'iptables'].filter((name) => !programs.includes(name)),
-    ...when(facts.missingModules.length > 0 && !programs.includes('modprobe'), 'kmod'),
-  ];
-  return { containerd, kubernetes, packages };
-}
-
-/** Returns the steps that install them with apt, or else with dnf. */
-export function installSteps(situation: Situation, { containerd, kubernetes, packages }: Lacks): readonly Step[] {
-  const { programs } = situation.facts;
-  const tools = when(containerd.length + kubernetes.length > 0, 'curl', 'tar').filter(
-    (name) => !programs.includes(name),
-  );
-  const wanted = [...packages, ...tools];
-  const basics = programs.includes('apt-get')
-    ? aptInstall(...wanted)
-    : [run('dnf', 'install', '--assumeyes', ...wanted)];
+/** Returns the steps for a machine without Pods. It can do with an old runc if no new one can be had. */
+export function installSteps(situation: Situation, lacks: Lacks): readonly Step[] {
+  const { facts, request } = situation;
+  const isRuncOptional = facts.programs.includes('runc') && request.versions?.runc === undefined;
+  const required = isRuncOptional ? { ...lacks, runc: [] } : lacks;
+  const runc = [...fetchSteps('runc', situation), ...placeRunc(situation)];
   return [
-    ...when(wanted.length > 0, ...basics),
-    ...when(containerd.length > 0, ...containerdSteps(situation)),
-    ...when(kubernetes.length > 0, ...kubernetesSteps(situation)),
+    ...basicSteps(situation, lacks),
+    ...when(lacks.kubelet.length > 0, ...sourceSteps(situation)),
+    ...when(isRuncOptional && lacks.runc.length > 0, optional(runc, `${lacks.runc.join()}, and stays`)),
+    ...downloadSteps(situation, required),
+    ...replaceSteps(situation, required),
   ];
 }
 
-function checkVersion(name: string, found: Version | undefined, oldest: Version): readonly string[] {
-  if (found === undefined) return [`${name} is missing`];
-  const isOld = (found[0] - oldest[0] || found[1] - oldest[1]) < 0;
-  return when(isOld, `${name} ${found.join('.')} is older than ${oldest.join('.')}`);
+/** Returns the steps that install the distribution's packages. */
+export function basicSteps({ facts }: Situation, { containerd, runc, kubelet, packages }: Lacks): readonly Step[] {
+  const tools = when(containerd.length + runc.length + kubelet.length > 0, 'curl', 'tar');
+  const wanted = [...packages, ...tools.filter((name) => !facts.programs.includes(name))];
+  if (wanted.length === 0) return [];
+  if (!hasApt(facts)) return [run('dnf', 'install', '--assumeyes', ...wanted)];
+  return [run('apt-get', 'update'), ...aptInstall(...wanted)];
 }
 
-function containerdSteps(situation: Situation): readonly Step[] {
-  const name = `containerd-${CONTAINERD_VERSION}-linux-${situation.facts.architecture}.tar.gz`;
-  const url = urlOf(situation, `github.com/containerd/containerd/releases/download/v${CONTAINERD_VERSION}/${name}`);
+/** Returns the steps that select Kubernetes' packages. The key is fetched each time, because its copies expire. */
+export function sourceSteps(situation: Situation): readonly Step[] {
+  const { request, facts } = situation;
+  const release = kubeletReleaseOf(situation);
+  if (!hasApt(facts)) return [write(dnfSource(request, release))];
   return [
-    ...['', '.sha256sum'].map((suffix) => download(url + suffix, `${DOWNLOADS}/${name}${suffix}`)),
-    run('env', `--chdir=${DOWNLOADS}`, 'sha256sum', '--check', `${name}.sha256sum`),
+    run('mkdir', '-p', '/etc/apt/keyrings'),
+    download(`${urlOf(request, packagesOf(release))}/deb/Release.key`, APT_KEY),
+    write(aptSource(request, release)),
+    run('apt-get', 'update'),
+    // An interrupted installation leaves them unheld.
+    ...when(facts.isNode, run('apt-mark', 'hold', ...HELD)),
+  ];
+}
+
+/** Returns the steps that fetch and verify programs, and change none. */
+export const downloadSteps = (situation: Situation, lacks: Lacks): readonly Step[] => [
+  ...when(lacks.containerd.length > 0, ...fetchSteps('containerd', situation)),
+  ...when(lacks.runc.length > 0, ...fetchSteps('runc', situation)),
+  ...when(lacks.kubelet.length > 0 && situation.facts.isNode, ...kubernetesSteps(situation, { onlyDownloads: true })),
+];
+
+/** Returns the steps that put the downloaded programs in place. */
+export const replaceSteps = (situation: Situation, lacks: Lacks): readonly Step[] => [
+  ...when(lacks.containerd.length > 0, ...placeContainerd(situation)),
+  ...when(lacks.runc.length > 0, ...placeRunc(situation)),
+  ...when(lacks.kubelet.length > 0, ...kubernetesSteps(situation, { onlyDownloads: false })),
+];
+
+export const aptSource = (source: Source, release: Release): FileSpec =>
+  publicFile(FILES.aptSource, [`deb [signed-by=${APT_KEY}] ${urlOf(source, packagesOf(release))}/deb/ /`]);
+
+export function dnfSource(source: Source, release: Release): FileSpec {
+  const base = `${urlOf(source, packagesOf(release))}/rpm/`;
+  const lines = [`baseurl=${base}`, 'gpgcheck=1', `gpgkey=${base}repodata/repomd.xml.key`, 'enabled=0'];
+  return publicFile(FILES.dnfSource, ['[kubernetes]', 'name=Kubernetes', ...lines]);
+}
+
+/** Returns the steps of `apt-get install`, which refuses to work after an interrupted dpkg. */
+export const aptInstall = (...args: readonly string[]): readonly Step[] => [
+  optional([run('dpkg', '--configure', '--pending', KEEP_FILES)], 'apt may repair that'),
+  run('apt-get', 'install', '--yes', '-o', `Dpkg::Options::=${KEEP_FILES}`, ...args),
+];
+
+function filesOf(name: ProgramName, situation: Situation) {
+  const version = wantedVersionOf(name, situation).join('.');
+  const program: Program = COMPONENTS.programs[name];
+  const { architecture } = situation.facts;
+  const { file, checksums } = program.filesOf(version, architecture);
+  const base = urlOf(situation.request, downloadsOf(name, version));
+  const [, chosen] = situation.request.versions?.[name]?.split('@sha256:') ?? [];
+  const sha256 = chosen ?? (version === program.version ? program.sha256[architecture] : undefined);
+  return { url: `${base}/${file}`, checksumsUrl: `${base}/${checksums}`, path: `${DOWNLOADS}/${file}`, sha256 };
+}
+
+function fetchSteps(name: ProgramName, situation: Situation): readonly Step[] {
+  const { url, checksumsUrl, path, sha256 } = filesOf(name, situation);
+  const list = `${DOWNLOADS}/checksums`;
+  if (sha256 !== undefined) return [download(url, path), { type: 'verify', path, expected: { sha256 } }];
+  return [download(url, path), download(checksumsUrl, list), { type: 'verify', path, expected: { list } }];
+}
+
+function placeContainerd(situation: Situation): readonly Step[] {
+  const { path } = filesOf('containerd', situation);
+  return [
     write(publicFile(FILES.unpacking, [])),
     write(CONTAINERD_UNIT),
-    run('tar', '-C', '/usr/local', '--no-same-owner', '--no-overwrite-dir', '-xzf', `${DOWNLOADS}/${name}`),
+    run('tar', '-C', '/usr/local', '--no-same-owner', '--no-overwrite-dir', '-xzf', path),
+    run('sync', '--file-system', '/usr/local/bin'),
     remove(FILES.unpacking),
-    run('rm', '-r', DOWNLOADS),
+    run('rm', path),
+  ];
+}
+
+/** Running containers use runc for each probe, so it is replaced in one step. */
+function placeRunc(situation: Situation): readonly Step[] {
+  const { path } = filesOf('runc', situation);
+  return [
+    run('install', '-D', path, `${RUNC}.new`),
+    run('sync', `${RUNC}.new`),
+    write(publicFile(FILES.runcMark, [`# keelson setup update replaces ${RUNC} while this file exists.`])),
+    run('mv', `${RUNC}.new`, RUNC),
+    run('rm', path),
   ];
 }
 
 /** The packages are held, because a node is drained before its kubelet is upgraded. */
-function kubernetesSteps(situation: Situation): readonly Step[] {
-  const base = urlOf(situation, `pkgs.k8s.io/core:/stable:/v${situation.cluster.release}`);
-  const packages = [...KUBERNETES_PACKAGES, 'kubernetes-cni'];
-  if (situation.facts.programs.includes('apt-get'))
-    return [
-      run('mkdir', '-p', '/etc/apt/keyrings'),
-      download(`${base}/deb/Release.key`, APT_KEY),
-      write(publicFile(FILES.aptSource, [`deb [signed-by=${APT_KEY}] ${base}/deb/ /`])),
-      ...aptInstall('--allow-change-held-packages', ...packages),
-      run('apt-mark', 'hold', ...KUBERNETES_PACKAGES),
-    ];
-  const source = [`baseurl=${base}/rpm/`, 'gpgcheck=1', `gpgkey=${base}/rpm/repodata/repomd.xml.key`, 'enabled=0'];
-  return [
-    write(publicFile(FILES.dnfSource, ['[kubernetes]', 'name=Kubernetes', ...source])),
-    run('dnf', 'install', '--assumeyes', '--best', '--enablerepo=kubernetes', ...packages),
-  ];
+function kubernetesSteps(
+  { facts, request }: Situation,
+  { onlyDownloads }: { onlyDownloads: boolean },
+): readonly Step[] {
+  const version = request.versions?.kubelet;
+  const pinned = (name: string): string => (hasApt(facts) ? `${name}=${version}-*` : `${name}-${version}`);
+  const packages = [...(version === undefined ? HELD : HELD.map(pinned)), 'kubernetes-cni'];
+  if (!hasApt(facts)) {
+    const flags = ['--assumeyes', '--best', '--enablerepo=kubernetes', ...when(onlyDownloads, '--downloadonly')];
+    return [run('dnf', 'install', ...flags, ...packages)];
+  }
+  const flags = ['--allow-change-held-packages', ...when(version !== undefined, '--allow-downgrades')];
+  if (onlyDownloads) return aptInstall('--download-only', ...flags, ...packages);
+  return [...aptInstall(...flags, ...packages), run('apt-mark', 'hold', ...HELD)];
 }
 
-/** A new machine often runs its automatic updates, which hold dpkg's lock. */
-const aptInstall = (...args: readonly string[]): readonly Step[] => [
-  run('apt-get', 'update'),
-  run('apt-get', 'install', '--yes', '-o', 'DPkg::Lock::Timeout=300', ...args),
-];
-
-const urlOf = ({ request }: Situation, place: string): string => `${request.mirror ?? 'https:/'}/${place}`;
+const urlOf = ({ mirror }: Source, place: string): string => `${mirror ?? 'https:/'}/${place}`;
 
 const download = (url: string, path: string): Step =>
   run('curl', '-fsSL', '--retry', '3', '--connect-timeout', '20', '--create-dirs', '-o', path, url);

@@ -1,4 +1,6 @@
+import { counted } from '../../base/counted.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { invalidValue } from '../../config/usage-error.ts';
 import { nodeHost } from '../host/node.ts';
 import type { CreatedToken } from '../master/membership/token-commands.ts';
 import { apiOf, CONFLICT } from '../master/state/admin-api.ts';
@@ -7,38 +9,70 @@ import { readAuthorities } from '../master/state/keys/authorities.ts';
 import { seal } from '../master/state/keys/sealing.ts';
 import { caHashOf } from '../master/state/token.ts';
 import { credentialsIn, formatCredentials } from './credentials.ts';
-import { readIfAny } from './inspect.ts';
 import type { Choices, Role } from './model.ts';
 import { BALANCER, DATA_DIRECTORY, FILES } from './places.ts';
 import { execute, keelson } from './program.ts';
+import { readIfAny } from './read.ts';
 import { when } from './steps.ts';
 import { apiUrlsOf } from './survey.ts';
 import { formatSetupToken, parseSetupToken, type SetupToken } from './token.ts';
+import { withAttempts } from './wait.ts';
 
 export type JoinCommands = Readonly<Record<Role, { readonly token: string; readonly command: string }>>;
 
 /** This machine's master. Setup runs as root, so it only reads through this, and calls `keelson` to write. */
 export const MASTER = machineAt(nodeHost, DATA_DIRECTORY);
 
+const HOUR_MS = 3_600_000;
+/** The default lifetime, and the longest of a master's token. */
+const DAY_MS = 24 * HOUR_MS;
+
 /** Creates a token for each role. A command gets it through a pipe, because sudo logs its arguments. */
-export async function createJoinCommands({ installs, mirror }: Choices): Promise<JoinCommands> {
+export async function createJoinCommands(choices: Choices, ttlMs = DAY_MS): Promise<JoinCommands> {
+  if (ttlMs <= 0 || ttlMs > 3650 * DAY_MS)
+    throw invalidValue('ttl', `${ttlMs / HOUR_MS}h`, 'must be positive, and at most 3650d');
   const addresses = apiUrlsOf(requireRecord(MASTER)).map((url) => url.replace(/^https:\/\/|:6443$/g, ''));
-  const flags = [...when(installs, '--install'), ...(mirror ? ['--mirror', mirror] : []), '--join', addresses.join()];
   const commandOf = (created: SetupToken) => {
     const token = formatSetupToken(created);
-    const words = [created.role, ...flags, '--token-file', '-'].map(shellWord);
+    const words = [
+      created.role,
+      ...sharedFlags(created.role, choices),
+      '--join',
+      addresses.join(),
+      '--token-file',
+      '-',
+    ].map(shellWord);
     return { token, command: `echo ${token} | sudo keelson setup ${words.join(' ')}` };
   };
-  return { master: commandOf(await createMasterToken()), worker: commandOf(await createNodeToken('24h')) };
+  return {
+    master: commandOf(await createMasterToken(Math.min(ttlMs, DAY_MS))),
+    worker: commandOf(await createNodeToken(`${ttlMs}ms`)),
+  };
 }
 
-export const describeJoinCommands = ({ master, worker }: JoinCommands): string =>
+/** Returns the flags of this master that other machines need too. A checksum fits only one architecture. */
+function sharedFlags(role: Role, { installs, mirror, versions = {}, registration }: Choices): readonly string[] {
+  const pinned = Object.entries(versions).flatMap(([name, text]) => [`--${name}-version`, text.replace(/@.*/, '')]);
+  return [
+    ...when(installs, '--install', ...pinned),
+    ...(mirror ? ['--mirror', mirror] : []),
+    ...when(registration?.kubeletFlags['cloud-provider'] !== undefined, '--cloud-provider', 'external'),
+    ...when(role === 'master' && registration?.isSchedulable === true, '--schedulable'),
+  ];
+}
+
+function describeLifetimes(ttlMs: number): string {
+  const hours = counted(Number((ttlMs / HOUR_MS).toFixed(2)), 'hour');
+  return ttlMs > DAY_MS ? `The first works for 24 hours, and the second for ${hours}` : `Both work for ${hours}`;
+}
+
+export const describeJoinCommands = ({ master, worker }: JoinCommands, ttlMs = DAY_MS): string =>
   [
     'To add a master, run this on its machine. The token gives full control of the cluster:',
     `  ${master.command}`,
     'To add a worker, run this on its machine:',
     `  ${worker.command}`,
-    'Both work for 24 hours. For new ones, run: sudo keelson setup join-commands',
+    `${describeLifetimes(ttlMs)}. For new ones, run: sudo keelson setup join-commands`,
   ].join('\n\n');
 
 /** Creates a bootstrap token, and publishes the balancer as the nodes' address of the API. */
@@ -65,11 +99,11 @@ export async function allowLearning(): Promise<void> {
     await apiOf(MASTER)('POST', `/apis/${apiGroup}/v1/namespaces/default/${plural}`, { body, tolerated: CONFLICT });
 }
 
-async function createMasterToken(): Promise<SetupToken> {
+async function createMasterToken(ttlMs: number): Promise<SetupToken> {
   const variables = formatCredentials(credentialsIn(readIfAny(FILES.credentials) ?? ''));
   const sealed = variables === '' ? undefined : seal(variables, readAuthorities(MASTER)['seal.key']);
-  return { ...parseSetupToken((await createToken('--ttl=24h')).token), sealed };
+  return { ...parseSetupToken((await createToken(`--ttl=${ttlMs}ms`)).token), sealed };
 }
 
 const createToken = async (...flags: readonly string[]): Promise<CreatedToken> =>
-  JSON.parse(await execute(keelson('token', 'create', '--output=json', ...flags)));
+  JSON.parse(await withAttempts(() => execute(keelson('token', 'create', '--output=json', ...flags))));

@@ -1,11 +1,12 @@
-import { lstatSync, readFileSync } from 'node:fs';
+import { lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { assert } from '../../base/assert.ts';
 import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { nodeHost } from '../host/node.ts';
 import { pick } from '../master/state/settings/values.ts';
 import { parseJson } from '../master/state/store.ts';
-import type { FileSpec, SetupRecord, Texts } from './model.ts';
+import type { Edit, FileSpec, Setup, SetupRecord, Texts } from './model.ts';
 import { execute } from './program.ts';
 import { hashOf, isWritable } from './steps.ts';
 
@@ -52,6 +53,20 @@ export class Ledger {
     if (setup === undefined && Object.keys(files).length === 0) await rm(this.#path);
   }
 
+  /** Changes the record of a finished setup. */
+  amend(changes: Partial<Setup>): Promise<void> {
+    const { setup } = this.#record;
+    assert(setup !== undefined, 'only a machine that is set up is updated');
+    return this.note({ ...setup, ...changes });
+  }
+
+  /** Treats an edited file as setup's own if it has one of these contents. It writes nothing. */
+  recognize(known: readonly FileSpec[]): void {
+    for (const { path, text } of known)
+      if (path in this.#record.files && hashFiles([path])[path] === hashOf(text))
+        this.#record = { ...this.#record, files: { ...this.#record.files, [path]: [hashOf(text)] } };
+  }
+
   /** Records the restore that is about to fill the data directory. */
   noteRestore(restoring: string): Promise<void> {
     return this.#save({ ...this.#record, restoring });
@@ -80,7 +95,22 @@ export function hashFiles(paths: readonly string[]): Texts {
   );
 }
 
-async function writeAtomically({ path, text, mode, owner }: FileSpec): Promise<void> {
+/** Replaces the first match in a file, which keeps its mode and owner. Errors: ExitError if there is nothing to set. */
+export async function editFile({ path, pattern, text }: Edit): Promise<void> {
+  const before = readFileSync(path, 'utf8');
+  if (text !== '' && !pattern.test(before)) throw createFailure(`${path} lacks a setting like ${text.slice(0, 80)}`);
+  const after = before.replace(pattern, () => text);
+  const { mode, uid, gid } = statSync(path);
+  if (after !== before) await writeAtomically({ path: realpathSync(path), text: after, mode, owner: `${uid}:${gid}` });
+}
+
+/** Writes a file durably, and does not record it. */
+export async function writeAtomically({
+  path,
+  text,
+  mode,
+  owner,
+}: Omit<FileSpec, 'mode'> & { mode: number }): Promise<void> {
   const created = await mkdir(dirname(path), { recursive: true });
   const scratch = `${path}.keelson~`;
   await rm(scratch, { force: true });

@@ -1,9 +1,18 @@
 /** Limits of `keelson setup`. A wait that exceeds one fails, and the command can be repeated. */
 export const SETUP_LIMITS = {
   /** A program that only reports something. */
-  queryMs: 60_000,
+  queryMs: 3 * 60_000,
   /** A program that downloads, joins or starts a service. */
   commandMs: 15 * 60_000,
+  /** Another program's use of the package manager. */
+  packageLockMs: 15 * 60_000,
+  /** The API's return after an update, and after a move, which may need other masters first. */
+  apiMs: 2 * 60_000,
+  movedApiMs: 30_000,
+  /** The approval of a kubelet's certificate. */
+  certificateMs: 2 * 60_000,
+  /** A write to a new master, which can time out on a slow machine. */
+  attempts: 3,
   /** A restore, which downloads the whole store. */
   restoreMs: 6 * 3_600_000,
   /** Only the end of a program's output is kept. */

@@ -1,9 +1,23 @@
 import type { Release } from '../../apiserver/scheme/releases.ts';
+import type { Version } from '../../base/semantic-version.ts';
 import type { SetupToken } from './token.ts';
 
 export type Role = 'master' | 'worker';
 export type Texts = Readonly<Record<string, string>>;
 export type Say = (line: string) => void;
+
+/** The programs whose versions a user can choose. */
+export const INSTALLABLE = ['containerd', 'runc', 'kubelet'] as const;
+export type Installable = (typeof INSTALLABLE)[number];
+
+export type Taint = Readonly<Record<'key' | 'value' | 'effect', string>>;
+
+/** What counts only when a node joins. */
+export interface Registration {
+  readonly isSchedulable: boolean;
+  readonly taints: readonly Taint[];
+  readonly kubeletFlags: Texts;
+}
 
 /** The choices that a later run keeps, unless its flags override them. */
 export interface Choices {
@@ -16,6 +30,11 @@ export interface Choices {
   readonly machineSettings: Texts;
   /** Only those that flags give. They are kept until the setup is complete. */
   readonly clusterSettings: Texts;
+  /** The versions that flags give, each perhaps with `@sha256:CHECKSUM`. */
+  readonly versions?: Readonly<Partial<Record<Installable, string>>> | undefined;
+  /** Undefined on a node of 0.5.0, which has no reservation. */
+  readonly reservedMib?: number | 'default' | undefined;
+  readonly registration?: Registration | undefined;
 }
 
 /** The parsed command line. */
@@ -24,7 +43,24 @@ export interface Request extends Choices {
   readonly join: { readonly urls: readonly string[]; readonly token: SetupToken } | undefined;
   readonly credentials: Texts | undefined;
   readonly restore: Restore | undefined;
+  readonly update: Update | undefined;
   readonly isDryRun: boolean;
+}
+
+/** The flags of `keelson setup update`. */
+export interface Update {
+  /** The masters' new URLs. */
+  readonly masters: readonly string[] | undefined;
+  readonly token: SetupToken | undefined;
+  readonly drains: boolean;
+  readonly awaitsMasters: boolean;
+  readonly timeoutMs: number;
+}
+
+/** A package of Keelson. */
+export interface PackageFile {
+  readonly path: string;
+  readonly format: 'deb' | 'rpm' | 'tar.gz';
 }
 
 /** The backup from which a first master gets its cluster. Paths are absolute. */
@@ -58,16 +94,19 @@ export interface SetupRecord {
   /** Identifies a restore from its beginning until the setup is complete. */
   readonly restoring?: string;
   /** Absent after an undo. */
-  readonly setup?: {
-    readonly choices: Choices;
-    readonly cluster: ClusterView;
-    /** If so, an undo leaves containerd running. */
-    readonly hadContainerd: boolean;
-    readonly isComplete: boolean;
-  };
+  readonly setup?: Setup;
 }
 
-export type Version = readonly [major: number, minor: number];
+/** How a machine is set up. */
+export interface Setup {
+  readonly choices: Choices;
+  readonly cluster: ClusterView;
+  /** If so, an undo leaves containerd running. */
+  readonly hadContainerd: boolean;
+  readonly isComplete: boolean;
+  /** What still has the old addresses during a move. */
+  readonly move?: 'files' | 'pods' | undefined;
+}
 
 /** The observed state of the machine. */
 export interface Facts {
@@ -77,13 +116,24 @@ export interface Facts {
   readonly architecture: string;
   /** Those of the needed programs and package managers that are in the path. */
   readonly programs: readonly string[];
-  readonly versions: Readonly<Record<'containerd' | 'kubelet' | 'kubeadm', Version | undefined>>;
-  /** The path of containerd, and its effective configuration; '' if it is not installed. */
-  readonly containerd: { readonly path: string; readonly config: string };
+  readonly versions: Readonly<Record<Installable | 'kubeadm', Version | undefined>>;
+  /** '' for a program that is not installed. */
+  readonly paths: Readonly<Record<'containerd' | 'runc', string>>;
+  /** Its effective configuration, the text of the user's drop-ins, and whether its unit sets a proxy. */
+  readonly containerd: { readonly config: string; readonly dropIns: string; readonly hasProxy: boolean };
+  /** The text of the kubelet's configuration files, except for setup's defaults. */
+  readonly kubeletSettings: string;
+  /** The machine's variables for a proxy. They may contain a password. */
+  readonly proxy: Texts;
   /** The paths of the installed units, by name. */
   readonly units: Texts;
   readonly activeUnits: readonly string[];
+  readonly hasUfw: boolean;
+  /** The modules that are not loaded, and whether the running kernel is known to lack one. */
   readonly missingModules: readonly string[];
+  readonly lacksModules: boolean;
+  /** The interfaces of the default Pod network that exist. */
+  readonly podInterfaces: readonly string[];
   /** Undefined without cgroup v2. */
   readonly controllers: readonly string[] | undefined;
   readonly hasSwap: boolean;
@@ -109,6 +159,8 @@ export interface Situation {
   readonly cluster: ClusterView;
   /** The variables for S3, from the request or the token. */
   readonly credentials: Texts | undefined;
+  /** The newest kubelet that the package manager has, if it was asked. */
+  readonly offeredKubelet?: string | undefined;
   /** Random texts for a new cluster. */
   readonly fresh: { readonly token: string; readonly backupKey: string };
 }
@@ -137,12 +189,29 @@ export type Task =
   | 'kubeconfig'
   | 'join'
   | 'label'
-  | 'await-node';
+  | 'await-node'
+  | 'annotate'
+  | 'await-masters'
+  | 'drain'
+  | 'kube-proxy'
+  | 'return-to-service';
+
+/** The replacement of one value in a file that is not setup's. */
+export interface Edit {
+  readonly path: string;
+  readonly pattern: RegExp;
+  readonly text: string;
+}
 
 /** Every step can be repeated. */
 export type Step =
   | ({ readonly type: 'write' } & FileSpec)
   | { readonly type: 'remove'; readonly path: string }
+  | ({ readonly type: 'edit' } & Edit)
+  /** Compares a file with a checksum, or with its entry in a list. */
+  | { readonly type: 'verify'; readonly path: string; readonly expected: { sha256: string } | { list: string } }
+  /** A failure of these steps is only a warning, which ends with `consequence`. */
+  | { readonly type: 'optional'; readonly steps: readonly Step[]; readonly consequence: string }
   | { readonly type: 'run'; readonly argv: readonly string[]; readonly journal?: string }
   /** Another command of this program. It prints to the terminal; with `isQuiet`, only its errors. */
   | { readonly type: 'keelson'; readonly args: readonly string[]; readonly isQuiet?: boolean }

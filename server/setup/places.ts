@@ -12,18 +12,31 @@ export const FILES = {
   sysctl: '/etc/sysctl.d/99-zz-keelson.conf',
   containerd: '/etc/containerd/config.toml',
   containerdUnit: '/usr/local/lib/systemd/system/containerd.service',
+  containerdDropIn: '/etc/systemd/system/containerd.service.d/10-keelson.conf',
+  proxy: '/etc/containerd/proxy.env',
+  runcMark: '/usr/local/share/keelson-setup/runc',
+  systemMemory: '/etc/systemd/system/system.slice.d/10-keelson.conf',
+  masterMemory: '/etc/systemd/system/keelson-server.service.d/10-keelson.conf',
   /** Exists only while containerd's programs may be incomplete. */
   unpacking: '/var/cache/keelson-setup/unpacking',
+  kubeletDefaults: '/etc/kubernetes/kubelet.conf.d/00-keelson-defaults.conf',
   kubelet: '/etc/kubernetes/kubelet.conf.d/10-keelson.conf',
   aptSource: '/etc/apt/sources.list.d/kubernetes.list',
   dnfSource: '/etc/yum.repos.d/kubernetes.repo',
 } as const;
 
-/** The files of kubeadm and the kubelet. */
+/** The files of kubeadm, the kubelet and containerd. */
 export const NODE = {
   kubeconfig: '/etc/kubernetes/kubelet.conf',
   bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',
   ca: '/etc/kubernetes/pki/ca.crt',
+  certificate: '/var/lib/kubelet/pki/kubelet-client-current.pem',
+  kubeletConfig: '/var/lib/kubelet/config.yaml',
+  kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
+  kubeletDropIns: '/etc/kubernetes/kubelet.conf.d',
+  shutdownDelay: '/etc/systemd/logind.conf.d/99-kubelet.conf',
+  containerdDropIns: '/etc/containerd/conf.d',
+  registries: '/etc/containerd/certs.d',
   manifests: '/etc/kubernetes/manifests',
   cniConfig: '/etc/cni/net.d',
   cniPrograms: '/opt/cni/bin',

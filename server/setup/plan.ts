@@ -1,31 +1,18 @@
 import { RELEASE_FLAG } from '../master/state/settings/release.ts';
 import { tokenText } from '../master/state/token.ts';
-import { cgroupDriverOf, checkMachine, conflict, warning } from './checks.ts';
-import {
-  balancerConfig,
-  bootstrapSettings,
-  CONTAINERD_CONFIG,
-  kubeletConfig,
-  MODULES,
-  masterConfig,
-  secretFile,
-  sysctlConfig,
-} from './contents.ts';
+import { checkMachine } from './checks.ts';
+import { containerdFiles } from './containerd.ts';
+import { balancerConfig, bootstrapSettings, masterConfig, secretFile } from './contents.ts';
 import { formatCredentials } from './credentials.ts';
-import { findLacks, installSteps } from './install.ts';
+import { conflict, warning } from './findings.ts';
+import { installSteps } from './install.ts';
+import { kubeletFiles } from './kubelet.ts';
+import { finalVersionOf, findLacks, type Lacks } from './lacks.ts';
 import type { Facts, FileSpec, Finding, Plan, Situation, Stage, Step } from './model.ts';
-import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
+import { FILES, NODE } from './places.ts';
+import { allowedStages, changedFiles, control, serviceSteps, systemSteps } from './services.ts';
 import { hashOf, isWritable, remove, run, stateOf, task, when, write } from './steps.ts';
-
-/** Creates the user of the services. */
-export const ADD_USER = run(
-  'useradd',
-  '--system',
-  '--user-group',
-  `--home-dir=${DATA_DIRECTORY}`,
-  '--shell=/usr/sbin/nologin',
-  SERVICE_USER,
-);
+import { podNetworkRemoval } from './undo.ts';
 
 /** Returns the steps from the machine's state to a ready master or worker. It does no I/O. */
 export function planSetup(situation: Situation): Plan {
@@ -33,7 +20,7 @@ export function planSetup(situation: Situation): Plan {
   const lacks = findLacks(situation);
   const isMaster = request.role === 'master';
   const isNewContainerd = request.installs && lacks.containerd.length > 0;
-  const containerd = when(isWritable(facts, FILES.containerd), CONTAINERD_CONFIG);
+  const containerd = containerdFiles(situation, finalVersionOf('containerd', situation, lacks));
   const wanted: readonly Stage[] = [
     { title: 'Installing programs', steps: when(request.installs, ...installSteps(situation, lacks)) },
     { title: 'Configuring the system', steps: systemSteps(situation) },
@@ -46,33 +33,21 @@ export function planSetup(situation: Situation): Plan {
       title: 'Starting the balancer',
       steps: serviceSteps(facts, 'keelson-balance', { files: [balancerConfig(cluster)] }),
     },
-    { title: 'Joining as a node', steps: nodeSteps(situation) },
+    { title: 'Joining as a node', steps: nodeSteps(situation, lacks) },
     {
       title: 'Waiting for the node',
       steps: [
         task('await-node'),
+        ...when(facts.record.setup?.isComplete !== true, task('annotate')),
         // An interrupted kubeadm leaves its token there. The kubelet needs it until it has a certificate.
         ...when(facts.record.setup?.isComplete === false, run('rm', '-f', NODE.bootstrapKubeconfig)),
       ],
     },
   ];
-  const isAllowed = (step: Step): boolean => !('path' in step) || isWritable(facts, step.path);
   return {
     findings: [...checkMachine(situation, lacks), ...checkFiles(situation, wanted)],
-    stages: wanted
-      .map(({ title, steps }) => ({ title, steps: steps.filter(isAllowed) }))
-      .filter(({ steps }) => steps.length > 0),
+    stages: allowedStages(facts, wanted),
   };
-}
-
-function systemSteps({ facts, cluster }: Situation): readonly Step[] {
-  return [
-    ...when(!facts.hasServiceUser, ADD_USER),
-    ...changedFiles(facts, [MODULES, sysctlConfig(cluster)]).map(write),
-    ...when(facts.missingModules.length > 0, run('modprobe', '--all', ...facts.missingModules)),
-    run('/lib/systemd/systemd-sysctl', FILES.sysctl),
-    run('systemctl', 'daemon-reload'),
-  ];
 }
 
 /**
@@ -118,17 +93,19 @@ function bootstrapFiles(situation: Situation): readonly FileSpec[] {
     init: 'true',
     'token-file': FILES.token,
     [RELEASE_FLAG]: cluster.release,
-    ...bootstrapSettings(request),
+    ...bootstrapSettings(request, cluster.address),
   };
   return [...secrets.filter(({ path }) => !(path in facts.hashes)), masterConfig(situation, settings)];
 }
 
-function nodeSteps({ facts, request }: Situation): readonly Step[] {
-  const files = [kubeletConfig(cgroupDriverOf(facts))];
+function nodeSteps(situation: Situation, lacks: Lacks): readonly Step[] {
+  const { facts, request } = situation;
+  const files = kubeletFiles(situation, finalVersionOf('kubelet', situation, lacks));
   const join = [
     ...changedFiles(facts, files).map(write),
     control('enable', 'kubelet'),
     control('stop', 'kubelet'),
+    ...when(facts.record.setup === undefined, ...podNetworkRemoval(facts)),
     task('join'),
   ];
   return [
@@ -136,23 +113,6 @@ function nodeSteps({ facts, request }: Situation): readonly Step[] {
     ...when(request.role === 'master', task('label')),
   ];
 }
-
-/** A service restarts only if its files change, or if an interrupted run may have changed them. */
-function serviceSteps(
-  facts: Facts,
-  unit: string,
-  { files, isStale = false }: { readonly files: readonly FileSpec[]; readonly isStale?: boolean },
-): readonly Step[] {
-  const changed = changedFiles(facts, files);
-  const restarts =
-    isStale || facts.record.setup?.isComplete === false || changed.some(({ path }) => isWritable(facts, path));
-  return [...changed.map(write), control('enable', unit), control(restarts ? 'restart' : 'start', unit)];
-}
-
-const changedFiles = ({ hashes }: Facts, files: readonly FileSpec[]): readonly FileSpec[] =>
-  files.filter(({ path, text }) => hashes[path] !== hashOf(text));
-
-const control = (verb: string, unit: string): Step => ({ type: 'run', argv: ['systemctl', verb, unit], journal: unit });
 
 /** An edited file may stay as long as setup has nothing new to put into it. */
 function checkFiles({ facts, request }: Situation, stages: readonly Stage[]): readonly Finding[] {

@@ -1,30 +1,50 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { shellWord } from '../../base/shell-word.ts';
 import { createFailure } from '../../config/usage-error.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Step, Texts } from './model.ts';
 import { DATA_DIRECTORY } from './places.ts';
+import { readProxy } from './proxy.ts';
 
 /** The path of systemd's services, so that setup finds the programs that they will. */
 export const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
+/** What apt and dpkg print while automatic updates run, as they often do on a new machine. dnf waits by itself. */
+const LOCKED = /Could not get lock|locked by another process/;
+
+/** Returns the path of a file in the first of the folders that has it. */
+export const locate = (folders: readonly string[], name: string): string | undefined =>
+  folders.map((folder) => join(folder, name)).find(existsSync);
+
 interface Outcome {
-  readonly isOk: boolean;
+  readonly result: 'ok' | 'failed' | 'timed-out';
   readonly stdout: string;
   /** Both streams, in the order of their arrival. */
   readonly printed: string;
 }
 
-/** Returns a program's standard output, whatever its exit code; '' if it is not installed. */
-export const query = async (...argv: readonly string[]): Promise<string> =>
-  (await attempt(argv, SETUP_LIMITS.queryMs)).stdout;
+/** Returns a program's standard output, whatever its exit code; '' if it is not installed. Errors: ExitError. */
+export async function query(...argv: readonly string[]): Promise<string> {
+  const { result, stdout } = await attempt(argv, SETUP_LIMITS.queryMs);
+  if (result !== 'timed-out') return stdout;
+  throw createFailure(
+    `${argv.join(' ')} took more than ${SETUP_LIMITS.queryMs / 1000} s; the machine may be overloaded`,
+  );
+}
+
+/** Reports whether a program exits with 0. */
+export const succeeds = async (...argv: readonly string[]): Promise<boolean> =>
+  (await attempt(argv, SETUP_LIMITS.queryMs)).result === 'ok';
 
 /** Returns a program's standard output. Errors: ExitError with the end of its output, and of the unit's `journal`. */
 export async function execute(argv: readonly string[], journal?: string): Promise<string> {
   const since = `--since=@${Math.floor(Date.now() / 1000)}`;
-  const { isOk, stdout, printed } = await attempt(argv, SETUP_LIMITS.commandMs);
-  if (isOk) return stdout;
+  const { result, stdout, printed } = await attemptWhenUnlocked(argv);
+  if (result === 'ok') return stdout;
   const logged = journal === undefined ? '' : await query('journalctl', `--unit=${journal}`, since, '--output=cat');
   const quoted = [printed, logged].flatMap((text) => text.split('\n').filter(Boolean).slice(-SETUP_LIMITS.quotedLines));
   process.stderr.write(quoted.map((line) => `  ${withoutTokens(line).slice(0, 500)}\n`).join(''));
@@ -60,8 +80,31 @@ export async function runVisibly(
 
 const withoutTokens = (line: string): string => line.replace(/\b(\w{6}\.)[a-z0-9]{16}\b|(keelson\d\.)\S+/g, '$1$2…');
 
+async function attemptWhenUnlocked(argv: readonly string[]): Promise<Outcome> {
+  const untilMs = performance.now() + SETUP_LIMITS.packageLockMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const outcome = await attempt(argv, SETUP_LIMITS.commandMs);
+    if (outcome.result === 'ok' || !LOCKED.test(outcome.printed) || performance.now() > untilMs) return outcome;
+    if (isFirst) process.stderr.write('  waiting for another program that uses apt\n');
+    await delay(2 * SETUP_LIMITS.pollMs);
+  }
+}
+
+function environmentOf(command: string): NodeJS.ProcessEnv {
+  const proxy = ['curl', 'apt-get', 'dnf'].includes(command) ? Object.entries(readProxy()) : [];
+  return {
+    ...Object.fromEntries(proxy.map(([name, value]) => [name.toLowerCase(), value])),
+    ...process.env,
+    PATH: SYSTEM_PATH.join(':'),
+    LC_ALL: 'C',
+    DEBIAN_FRONTEND: 'noninteractive',
+    // Ubuntu's apt would otherwise restart a master out of turn.
+    NEEDRESTART_SUSPEND: '1',
+  };
+}
+
 function attempt([command = '', ...args]: readonly string[], timeoutMs: number): Promise<Outcome> {
-  const env = { ...process.env, PATH: SYSTEM_PATH.join(':'), LC_ALL: 'C', DEBIAN_FRONTEND: 'noninteractive' };
+  const env = environmentOf(command);
   const signal = AbortSignal.timeout(timeoutMs);
   const child = spawn(command, args, { env, signal, cwd: '/', stdio: ['ignore', 'pipe', 'pipe'] });
   let [stdout, printed] = ['', ''];
@@ -75,8 +118,8 @@ function attempt([command = '', ...args]: readonly string[], timeoutMs: number):
   return new Promise((resolve) => {
     child.on('error', ({ message }) => {
       const reason = signal.aborted ? `stopped after ${timeoutMs / 1000} s` : message;
-      resolve({ isOk: false, stdout, printed: `${printed}\n${reason}` });
+      resolve({ result: signal.aborted ? 'timed-out' : 'failed', stdout, printed: `${printed}\n${reason}` });
     });
-    child.on('close', (code) => resolve({ isOk: code === 0, stdout, printed }));
+    child.on('close', (code) => resolve({ result: code === 0 ? 'ok' : 'failed', stdout, printed }));
   });
 }

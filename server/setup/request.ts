@@ -1,19 +1,20 @@
-import { isIP } from 'node:net';
 import { isAbsolute, resolve } from 'node:path';
+import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
-import { isLoopback } from '../../config/member/exposure.ts';
 import { rowOf } from '../../config/setting.ts';
 import { Settings, tableOf } from '../../config/settings.ts';
 import { SETUP_MASTER_FLAGS, SETUP_SETTING_FLAGS } from '../../config/setup-flags.ts';
 import { suggestion } from '../../config/suggest.ts';
-import { invalidValue, UsageError } from '../../config/usage-error.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import { requireJoinUrl } from '../master/membership/input.ts';
 import { clusterTopicOf } from '../master/state/settings/topics.ts';
 import { pick } from '../master/state/settings/values.ts';
 import { parseCredentials } from './credentials.ts';
-import type { Choices, Request, Restore, Role, Texts } from './model.ts';
-import { parseSetupToken, rejectToken } from './token.ts';
+import { SETUP_LIMITS } from './limits.ts';
+import { type Choices, INSTALLABLE, type Request, type Restore, type Role, type Texts } from './model.ts';
+import { readMachineFlags, readRegistration } from './node-flags.ts';
+import { parseSetupToken, rejectToken, type SetupToken } from './token.ts';
 
 export interface RequestSources {
   /** The choices of an earlier run. */
@@ -48,11 +49,9 @@ export async function readRequest(role: Role, given: Given, sources: RequestSour
   const name = flags.given('name') ?? earlier?.name ?? defaultName;
   if (!NODE_NAME.test(name) || name.startsWith('localhost'))
     throw new UsageError(`"${name}" cannot be the name of a node; set --name to a unique host name in lower case`);
-  const [address, mirror] = [flags.given('advertise-address'), flags.given('mirror')?.replace(/\/+$/, '')];
-  if (address !== undefined && (isIP(address) === 0 || isLoopback(address)))
-    throw invalidValue('advertise-address', address, 'must be an IP address that other machines reach');
-  if (mirror !== undefined && !/^https?:\/\/[\w.:/~%[\]-]+$/.test(mirror))
-    throw new UsageError('--mirror must be an http or https URL without credentials');
+  const machine = readMachineFlags(flags, earlier);
+  const pinned = INSTALLABLE.find((each) => flags.has(`${each}-version`));
+  if (pinned !== undefined && !flags.get('install')) throw new UsageError(`--${pinned}-version needs --install`);
   const settings = readSettings(flags, given);
   const file = flags.given('backup-credentials-file');
   if (file === '-' && flags.get('token-file') === '-')
@@ -66,15 +65,14 @@ export async function readRequest(role: Role, given: Given, sources: RequestSour
     role,
     restore,
     name,
-    address,
+    ...machine,
+    update: undefined,
+    registration: readRegistration(flags) ?? earlier?.registration,
     installs: flags.get('install'),
-    mirror: mirror ?? earlier?.mirror,
-    ignored: flags.given('ignore-preflight-errors')?.map((each) => each.toLowerCase()) ?? earlier?.ignored ?? [],
     machineSettings: { ...earlier?.machineSettings, ...pick(settings, (each) => !clusterTopicOf(each)) },
     clusterSettings: { ...kept, ...pick(settings, (each) => clusterTopicOf(each) !== undefined) },
     join: await readJoin(role, flags, sources),
     credentials: file === undefined ? undefined : parseCredentials(await read(file, '--backup-credentials-file')),
-    isDryRun: flags.get('dry-run'),
   };
 }
 
@@ -127,9 +125,26 @@ async function readJoin(role: Role, flags: SetupFlags, { read }: RequestSources)
   if (!flags.has('join')) return undefined;
   const [first = '', ...others] = flags.get('join');
   const urls = [first, ...others].map(requireJoinUrl);
-  if (/^keelson(?:1|-worker)\.\w{64}/.test(flags.get('token-file')))
+  return { urls, token: await readToken(role, flags.get('token-file'), read) };
+}
+
+/** Reads the token of --token-file. Errors: UsageError. */
+export async function readToken(role: Role, path: string, read: RequestSources['read']): Promise<SetupToken> {
+  if (/^keelson(?:1|-worker)\.\w{64}/.test(path))
     throw new UsageError('--token-file takes a path, or - with the token on standard input');
-  const token = parseSetupToken(await read(flags.get('token-file'), '--token-file'));
+  const token = parseSetupToken(await read(path, '--token-file'));
   if (token.role !== role) throw rejectToken(`is for a ${token.role}, not for a ${role}`);
-  return { urls, token };
+  return token;
+}
+
+/** Reads a file, or standard input for `-`. Errors: UsageError. */
+export async function readSecret(path: string, flag: string): Promise<string> {
+  if (path !== '-') return readText(path, flag);
+  if (process.stdin.isTTY) process.stderr.write(`Enter the contents of ${flag}, and then Ctrl-D:\n`);
+  let text = '';
+  for await (const part of process.stdin.setEncoding('utf8')) {
+    text += part;
+    if (text.length > SETUP_LIMITS.inputChars) throw new UsageError(`${flag}: the input is too long`);
+  }
+  return text;
 }

@@ -1,9 +1,10 @@
 /** Plans the restore that precedes the setup of a master. It does no I/O. */
 
-import { conflict } from './checks.ts';
+import { conflict } from './findings.ts';
 import type { Facts, Plan, Restore, Situation, Step, Texts } from './model.ts';
 import { DATA_DIRECTORY, FILES } from './places.ts';
-import { ADD_USER, planSetup } from './plan.ts';
+import { planSetup } from './plan.ts';
+import { ADD_USER } from './services.ts';
 import { hashOf, remove, run, when } from './steps.ts';
 
 /** Returns the text by which the record recognizes a repeated restore. */

@@ -4,6 +4,12 @@ import type { Facts, FileSpec, Step, Task } from './model.ts';
 export const run = (...argv: readonly string[]): Step => ({ type: 'run', argv });
 export const write = (file: FileSpec): Step => ({ type: 'write', ...file });
 export const remove = (path: string): Step => ({ type: 'remove', path });
+export const edit = (path: string, pattern: RegExp, text: string): Step => ({ type: 'edit', path, pattern, text });
+export const optional = (steps: readonly Step[], consequence: string): Step => ({
+  type: 'optional',
+  steps,
+  consequence,
+});
 export const task = (name: Task): Step => ({ type: 'task', task: name });
 
 /** Returns the items if the condition holds, and none otherwise. */

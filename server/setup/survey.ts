@@ -25,11 +25,11 @@ import { textIn, type Values } from '../master/state/settings/values.ts';
 import { caHashOf } from '../master/state/token.ts';
 import { bootstrapSettings } from './contents.ts';
 import { credentialsIn } from './credentials.ts';
-import { readIfAny } from './inspect.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { ClusterView, Facts, Request, Say, Situation } from './model.ts';
 import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
 import { query } from './program.ts';
+import { readIfAny } from './read.ts';
 import { isReady } from './readiness.ts';
 import { rejectToken, type SetupToken } from './token.ts';
 
@@ -110,14 +110,14 @@ function defaultAddress({ networks: [first] }: Facts): string {
 }
 
 const defaultRelease = ({ versions }: Facts): ClusterView['release'] =>
-  RELEASES.find((release) => release === versions.kubelet?.join('.')) ?? SETUP_RELEASE;
+  RELEASES.find((release) => release === versions.kubelet?.slice(0, 2).join('.')) ?? SETUP_RELEASE;
 
 async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
   const address = request.address ?? defaultAddress(facts);
   const settings = Settings.of('master', {
     [RELEASE_FLAG]: defaultRelease(facts),
     ...request.machineSettings,
-    ...bootstrapSettings(request),
+    ...bootstrapSettings(request, address),
   }).without(['backup-key-file']);
   apiServerSettings(settings.without(['backup-url']));
   if (request.credentials !== undefined && !settings.has('backup-url'))
@@ -150,9 +150,10 @@ async function surveyAsMaster(request: Request, target: Target): Promise<Survey>
   return { cluster: { ...viewOf(values), address, apiUrls, caHash }, credentials };
 }
 
-async function surveyAsWorker(request: Request, target: Target): Promise<Survey> {
+/** Returns a function that reads an object with a worker's token; `{}` if that fails. Errors: UsageError, ExitError. */
+export async function connectWithToken(target: Target) {
   const { caPem, localAddress } = await findCluster(target);
-  const { id, secret, caHash } = target.token;
+  const { id, secret } = target.token;
   const access = { ...mastersTrust(caPem), token: `${id}.${secret}` };
   const get = async (path: string) => {
     const send = (url: string) => nodeHost.send(access, { ...MASTER_REQUEST, url: url + path });
@@ -160,6 +161,12 @@ async function surveyAsWorker(request: Request, target: Target): Promise<Survey>
     if (status === 401) throw rejectToken('is wrong, has expired or was deleted');
     return status === 200 ? JSON.parse(text) : {};
   };
+  return { get, localAddress };
+}
+
+async function surveyAsWorker(request: Request, target: Target): Promise<Survey> {
+  const { get, localAddress } = await connectWithToken(target);
+  const { caHash } = target.token;
   const { major, minor } = await get('/version');
   const release = RELEASES.find((each) => each === `${major}.${minor}`);
   if (release === undefined) throw new UsageError("install the masters' version of Keelson on this machine");

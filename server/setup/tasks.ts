@@ -3,6 +3,8 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Node } from '../../apiserver/api/core/node.ts';
 import { assert } from '../../base/assert.ts';
+import { VERSION } from '../../base/version.ts';
+import { SETUP_VERSION_ANNOTATION } from '../../workloads/components.ts';
 import { nodeHost } from '../host/node.ts';
 import { parsePresharedToken } from '../master/membership/preshared-token.ts';
 import { listFor } from '../master/membership/token-commands.ts';
@@ -10,16 +12,26 @@ import { apiOf, CONFLICT, NOT_FOUND } from '../master/state/admin-api.ts';
 import { RELEASE_FLAG } from '../master/state/settings/release.ts';
 import type { Observation } from '../master/status/observation.ts';
 import { awaitNode } from './await-node.ts';
-import { bootstrapSettings, CONTROL_PLANE, joinConfig, MASTER_TAINT } from './contents.ts';
-import { readIfAny } from './inspect.ts';
+import { bootstrapSettings } from './contents.ts';
+import { nodeIpOf } from './inspect.ts';
 import { allowLearning, createNodeToken, MASTER } from './join-commands.ts';
+import { CONTROL_PLANE, joinConfig, kubeletDefaults, masterLabelsOf, masterTaintsOf } from './kubelet.ts';
 import type { Ledger } from './ledger.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Say, Situation, Task } from './model.ts';
+import type { Request, Say, Situation, Task, Update } from './model.ts';
+import { connectAsKubelet } from './node-api.ts';
 import { BALANCER, FILES, NODE, RUN_DIRECTORY } from './places.ts';
 import { execute, keelson, query } from './program.ts';
+import { readIfAny } from './read.ts';
 import { isReady } from './readiness.ts';
-import { waitFor } from './wait.ts';
+import { isWritable } from './steps.ts';
+import { connectWithToken } from './survey.ts';
+import type { SetupToken } from './token.ts';
+import { updateKubeProxy } from './update/addons.ts';
+import { drain } from './update/drain.ts';
+import { returnToService } from './update/service.ts';
+import { awaitMasters } from './update/turn.ts';
+import { waitFor, withAttempts } from './wait.ts';
 
 interface Context extends Situation {
   readonly ledger: Ledger;
@@ -30,35 +42,67 @@ interface Context extends Situation {
 export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: Context): Promise<unknown> }>> = {
   'finish-bootstrap': {
     text: 'store the shared settings in the cluster, and delete its first token',
-    run: finishBootstrap,
+    run: (context) => withAttempts(() => finishBootstrap(context)),
   },
   'await-backup': { text: 'wait for the first upload of the backup', run: awaitBackup },
-  'allow-learning': { text: "let balancers read the masters' addresses", run: allowLearning },
+  'allow-learning': { text: "let balancers read the masters' addresses", run: () => withAttempts(allowLearning) },
   kubeconfig: { text: "write an administrator's ~/.kube/config", run: writeKubeconfig },
-  join: { text: 'run kubeadm join through the balancer; a master gets the control-plane taint', run: joinNode },
+  join: { text: "run kubeadm join through the balancer, with the node's labels and taints", run: joinNode },
   label: { text: `label the node ${CONTROL_PLANE}`, run: labelNode },
   'await-node': {
     text: 'wait until the node and its critical Pods are ready, and check it',
     run: ({ request, say }) => awaitNode(request, say),
   },
+  annotate: { text: "record this version in the node's annotations", run: annotateNode },
+  'await-masters': {
+    text: 'wait until the other masters are ready',
+    run: ({ request, say }) => awaitMasters(updateOf(request), say),
+  },
+  drain: {
+    text: 'cordon the node, and evict its Pods as their disruption budgets allow',
+    run: ({ request, say }) => drain(connectAsKubelet(), request.name, { say, timeoutMs: updateOf(request).timeoutMs }),
+  },
+  'kube-proxy': {
+    text: 'give kube-proxy the newest known patch, unless you have chosen its image',
+    run: ({ cluster, say }) => updateKubeProxy(cluster.release, say),
+  },
+  'return-to-service': {
+    text: "check the node, and lift an update's cordon",
+    run: ({ request, say }) => returnToService(request, say),
+  },
 };
 
-async function finishBootstrap({ request }: Context): Promise<void> {
-  const settings = Object.entries(bootstrapSettings(request)).filter(([name]) => name !== RELEASE_FLAG);
+function updateOf({ update }: Request): Update {
+  assert(update !== undefined, 'only an update plans this task');
+  return update;
+}
+
+/** Only `keelson status` reads the annotation, so a failure does not fail the command. */
+async function annotateNode({ request: { name }, say }: Context): Promise<void> {
+  const body = { metadata: { annotations: { [SETUP_VERSION_ANNOTATION]: VERSION } } };
+  await withAttempts(() => connectAsKubelet().call('PATCH', `/api/v1/nodes/${name}`, body)).catch(() =>
+    say('The Node could not be annotated, so keelson status will report it as outdated.'),
+  );
+}
+
+async function finishBootstrap({ request, cluster }: Context): Promise<void> {
+  const settings = Object.entries(bootstrapSettings(request, cluster.address)).filter(
+    ([name]) => name !== RELEASE_FLAG,
+  );
   await execute(keelson('config', 'set', ...settings.map((pair) => pair.join('='))), 'keelson-server');
   const token = parsePresharedToken(readIfAny(FILES.token) ?? '', FILES.token, nodeHost);
   for (const { id } of await listFor(MASTER)) if (id === token?.id) await execute(keelson('token', 'delete', id));
 }
 
 function awaitBackup({ say }: Context): Promise<void> {
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.backupMs, unit: 'keelson-server' }, async () => {
+  return waitFor({ say, timeoutMs: SETUP_LIMITS.backupMs, advice: 'see journalctl -u keelson-server' }, async () => {
     const { backup }: Observation = JSON.parse((await query(...keelson('status', '--output=json'))) || '{}');
     return backup !== undefined && backup.revision > 0 && !backup.failing ? undefined : 'the backup';
   });
 }
 
 async function writeKubeconfig({ ledger, facts: { administrator } }: Context): Promise<void> {
-  const text = await execute(keelson('kubeconfig', `--server=https://${BALANCER}`));
+  const text = await withAttempts(() => execute(keelson('kubeconfig', `--server=https://${BALANCER}`)));
   await ledger.write({ path: administrator.kubeconfig, text, mode: 0o600, owner: administrator.owner });
 }
 
@@ -72,14 +116,28 @@ async function joinNode(context: Context): Promise<void> {
   if (request.role === 'master') await awaitFreeName(context);
   const token = request.role === 'master' ? await createNodeToken('15m') : request.join?.token;
   assert(token !== undefined, 'a worker that is no node yet has a token');
+  await respectClusterSettings(context, token);
   const path = join(RUN_DIRECTORY, 'join.json');
-  await writeFile(path, JSON.stringify(joinConfig(context, token)), { mode: 0o600 });
+  await writeFile(path, JSON.stringify(joinConfig(request, nodeIpOf(context.cluster), token)), { mode: 0o600 });
   await execute(['kubeadm', 'join', `--config=${path}`], 'kubelet').finally(() => rm(path));
+}
+
+/** Only now can a new master read the ConfigMap from which kubeadm configures the kubelet. */
+async function respectClusterSettings(context: Context, token: SetupToken): Promise<void> {
+  const { ledger, facts, cluster, say } = context;
+  const onWaiting = (awaited: string): void => say(`  waiting for ${awaited}`);
+  const path = '/api/v1/namespaces/kube-system/configmaps/kubelet-config';
+  const found =
+    context.request.role === 'master'
+      ? await withAttempts(() => apiOf(MASTER)('GET', path))
+      : await (await connectWithToken({ host: nodeHost, urls: cluster.apiUrls, token, onWaiting })).get(path);
+  const file = kubeletDefaults(context, `${facts.kubeletSettings}\n${found?.data?.kubelet ?? ''}`);
+  if (isWritable(facts, file.path)) await ledger.write(file);
 }
 
 /** kubeadm rejects a name whose Node is ready, as a master's own still is shortly after an undo. */
 function awaitFreeName({ request: { name }, say }: Context): Promise<void> {
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, unit: 'keelson-server' }, async () => {
+  return waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, advice: 'see journalctl -u keelson-server' }, async () => {
     const node = await apiOf(MASTER)<Node>('GET', `/api/v1/nodes/${name}`, { tolerated: NOT_FOUND });
     return node !== undefined && isReady(node) ? `another node with the name ${name} to stop` : undefined;
   });
@@ -88,13 +146,13 @@ function awaitFreeName({ request: { name }, say }: Context): Promise<void> {
 /** A kubelet may not give itself this label, and does not taint a Node that exists already. */
 function labelNode({ request, say }: Context): Promise<void> {
   const [api, path] = [apiOf(MASTER), `/api/v1/nodes/${request.name}`];
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, unit: 'kubelet' }, async () => {
+  return waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, advice: 'see journalctl -u kubelet' }, async () => {
     const node = await api<Node>('GET', path, { tolerated: NOT_FOUND });
     if (node === undefined) return 'the kubelet to register';
     const { labels = {}, resourceVersion } = node.metadata;
     if (CONTROL_PLANE in labels) return undefined;
-    const taints = [...(node.spec.taints ?? []).filter(({ key }) => key !== CONTROL_PLANE), MASTER_TAINT];
-    const body = { metadata: { resourceVersion, labels: { [CONTROL_PLANE]: '' } }, spec: { taints } };
+    const taints = [...(node.spec.taints ?? []).filter(({ key }) => key !== CONTROL_PLANE), ...masterTaintsOf(request)];
+    const body = { metadata: { resourceVersion, labels: masterLabelsOf(request) }, spec: { taints } };
     return (await api('PATCH', path, { body, tolerated: CONFLICT })) ? undefined : 'the kubelet to register';
   });
 }

@@ -1,10 +1,10 @@
-import { conflict, warning } from './checks.ts';
-import type { Facts, Plan } from './model.ts';
+import { conflict, warning } from './findings.ts';
+import type { Facts, Plan, Step } from './model.ts';
 import { FILES, LEARNED_SERVERS, NODE } from './places.ts';
-import { isWritable, remove, run, when } from './steps.ts';
+import { isWritable, optional, remove, run, when } from './steps.ts';
 
 /** These belong to the installed programs, or open the backup. */
-const KEPT = [FILES.containerdUnit, FILES.unpacking, FILES.aptSource, FILES.dnfSource, FILES.backupKey];
+const KEPT = [FILES.containerdUnit, FILES.unpacking, FILES.runcMark, FILES.aptSource, FILES.dnfSource, FILES.backupKey];
 /** A master that is set up again continues with these. */
 const KEPT_WITH_DATA = [FILES.credentials, FILES.token];
 
@@ -35,10 +35,22 @@ export function planUndo(facts: Facts): Plan {
     stages: [
       ...when(hasJoined, {
         title: 'Removing the Pods',
-        steps: [...disable('kubelet'), run('systemctl', 'start', 'containerd'), reset],
+        steps: [...disable('kubelet'), run('systemctl', 'start', 'containerd'), reset, ...podNetworkRemoval(facts)],
       }),
       { title: 'Stopping the services', steps: services.flatMap(disable) },
-      { title: 'Removing the configuration', steps: [run('rm', '-f', LEARNED_SERVERS), ...removals] },
+      {
+        title: 'Removing the configuration',
+        steps: [run('rm', '-f', LEARNED_SERVERS, NODE.shutdownDelay), ...removals],
+      },
     ],
   };
+}
+
+/** A machine that joins again may get another Pod range. No Pod starts on a bridge with the old one. */
+export function podNetworkRemoval({ podInterfaces }: Facts): readonly Step[] {
+  const steps = [
+    run('rm', '-f', '/run/flannel/subnet.env'),
+    ...podInterfaces.map((name) => run('ip', 'link', 'delete', name)),
+  ];
+  return when(podInterfaces.length > 0, optional(steps, "reboot to remove the old Pod network's interfaces"));
 }

@@ -2,91 +2,19 @@ import assert from 'node:assert/strict';
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { checksumIn } from '../../server/setup/checksum.ts';
 import { credentialsIn, formatCredentials, parseCredentials } from '../../server/setup/credentials.ts';
 import { describeStages } from '../../server/setup/describe.ts';
 import { Ledger } from '../../server/setup/ledger.ts';
-import type { Facts, Plan, Request, Role, Situation, Step } from '../../server/setup/model.ts';
+import type { Facts, Request, Role } from '../../server/setup/model.ts';
 import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
-import { readRequest } from '../../server/setup/request.ts';
 import { idOf, isRestored, planRestore } from '../../server/setup/restore.ts';
-import { hashOf } from '../../server/setup/steps.ts';
-import { formatSetupToken, parseSetupToken, type SetupToken } from '../../server/setup/token.ts';
+import { formatSetupToken, parseSetupToken } from '../../server/setup/token.ts';
 import { planUndo } from '../../server/setup/undo.ts';
+import { COMPONENTS } from '../../workloads/components.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
-
-const caHash = 'c'.repeat(64);
-const TOKENS = {
-  master: { role: 'master', caHash, id: '0123abcd', secret: '5ec2e7'.padEnd(32, '0'), sealed: 'a+/=' },
-  worker: { role: 'worker', caHash, id: 'abc123', secret: '5ec2e7'.padEnd(16, 'z') },
-} satisfies Record<Role, SetupToken>;
-const BLANK: Facts = {
-  record: { formatVersion: 1, files: {} },
-  hashes: {},
-  architecture: 'amd64',
-  programs: ['apt-get', 'runc', 'iptables', 'kubectl'],
-  versions: { containerd: [2, 1], kubelet: [1, 36], kubeadm: [1, 36] },
-  containerd: { path: '/usr/bin/containerd', config: 'SystemdCgroup = true' },
-  units: { 'keelson-server': '/lib', 'keelson-balance': '/lib', containerd: '/lib', kubelet: '/lib' },
-  activeUnits: [],
-  missingModules: [],
-  controllers: ['cpu', 'cpuset', 'memory', 'pids'],
-  hasSwap: false,
-  memoryBytes: 2 ** 32,
-  networks: ['10.0.0.1/24'],
-  busyPorts: [],
-  hasServiceUser: true,
-  hasCniPrograms: true,
-  hasStaticPods: false,
-  isNode: false,
-  master: 'none',
-  hasStore: false,
-  administrator: { owner: '0:0', kubeconfig: '/root/.kube/config' },
-};
-
-/** The name of a token file is the role of its token. */
-const requestOf = (role: Role, flags: Record<string, string>): Promise<Request> =>
-  readRequest(role, new Map(Object.entries(flags)), {
-    earlier: undefined,
-    defaultName: 'm1',
-    read: async (path) => (path in TOKENS ? formatSetupToken(TOKENS[path as Role]) : 'AWS_SECRET_ACCESS_KEY=5ec2e7'),
-  });
-
-const REQUESTS = {
-  'the first master': await requestOf('master', { 'backup-url': 's3://b/p', 'backup-credentials-file': '-' }),
-  'another master': await requestOf('master', { join: '10.0.0.2', 'token-file': 'master' }),
-  'a worker': await requestOf('worker', { join: '10.0.0.2', 'token-file': 'worker' }),
-};
-
-const situationOf = (request: Request, facts: Facts, run = 1): Situation => ({
-  request,
-  facts,
-  credentials: request.credentials,
-  fresh: { token: `5ec2e7-token-${run}`, backupKey: `5ec2e7-key-${run}` },
-  cluster: {
-    release: '1.36',
-    address: '10.0.0.1',
-    apiUrls: ['https://10.0.0.2:6443'],
-    ranges: ['10.244.0.0/16'],
-    caHash: request.join && caHash,
-  },
-});
-const stepsOf = ({ stages }: Plan): readonly Step[] => stages.flatMap(({ steps }) => steps);
-const isTask = (name: string) => (step: Step) => step.type === 'task' && step.task === name;
-
-/** Returns the machine after some steps. */
-function factsAfter({ facts, request, cluster }: Situation, steps: readonly Step[]): Facts {
-  const hashes = { ...facts.hashes };
-  for (const step of steps) {
-    if (step.type === 'write') hashes[step.path] = hashOf(step.text);
-    if (step.type === 'remove') delete hashes[step.path];
-  }
-  const files = Object.fromEntries(Object.entries(hashes).map(([path, hash]) => [path, [hash]]));
-  const setup = { choices: request, cluster, hadContainerd: false, isComplete: steps.some(isTask('await-node')) };
-  const isStarted = steps.some((step) => step.type === 'run' && step.argv.join(' ').endsWith('start keelson-server'));
-  const [master, isNode] = [isStarted ? ('member' as const) : facts.master, facts.isNode || steps.some(isTask('join'))];
-  return { ...facts, hashes, master, isNode, record: { formatVersion: 1, files, setup } };
-}
+import { BLANK, factsAfter, isTask, REQUESTS, requestOf, situationOf, stepsOf, TOKENS } from './setup-kit.ts';
 
 for (const [name, request] of Object.entries(REQUESTS)) {
   const blank = situationOf(request, BLANK);
@@ -136,11 +64,22 @@ test('a first master that is being rebuilt creates no second cluster', () => {
 });
 
 test('each check finds its problem', () => {
-  const old = { versions: { ...BLANK.versions, containerd: [1, 7] } } as const;
-  const own = (config: string) => ({ hashes: { [FILES.containerd]: 'x' }, containerd: { path: '', config } });
+  const old = { versions: { ...BLANK.versions, containerd: [1, 7, 0] } } as const;
+  const own = (config: string) => ({
+    hashes: { [FILES.containerd]: 'x' },
+    containerd: { ...BLANK.containerd, config },
+  });
   const rows: readonly [Partial<Facts>, Partial<Request>, string][] = [
-    [{ hasSwap: true }, {}, 'error Swap'],
-    [{ hasSwap: true }, { ignored: ['swap'] }, 'warning Swap'],
+    [{ hasSwap: true }, {}, 'warning Swap'],
+    [{ lacksModules: true }, {}, 'error Modules'],
+    [{ lacksModules: true }, { ignored: ['modules'] }, 'warning Modules'],
+    [{ hasUfw: true, activeUnits: ['firewalld'] }, {}, 'warning Firewalld,warning Ufw'],
+    [{ versions: { ...BLANK.versions, runc: [1, 1, 15] } }, {}, 'warning Runc'],
+    [{ versions: { ...BLANK.versions, runc: [1, 3, 2] } }, { installs: true }, ''],
+    [{}, { reservedMib: 4000 }, 'conflict Mem'],
+    [{}, { installs: true, versions: { kubelet: '1.37.0' } }, 'conflict KubeletVersion'],
+    [{}, { installs: true, versions: { containerd: '1.7.0' } }, 'conflict Containerd'],
+    [own("bin_dir = ''\nbin_dirs = ['/usr/lib/cni']\nSystemdCgroup = true"), {}, 'error Containerd'],
     [{ controllers: undefined }, {}, 'error SystemVerification'],
     [{ networks: ['10.0.0.1/8'] }, {}, 'error Ranges'],
     [{ networks: ['10.0.0.12/24'] }, {}, 'conflict Address'],
@@ -153,8 +92,8 @@ test('each check finds its problem', () => {
     [old, { installs: true }, ''],
     [{ ...old, activeUnits: ['docker'] }, { installs: true }, 'conflict Containerd'],
     [{ programs: [] }, { installs: true }, 'conflict Programs'],
-    [{ versions: { ...BLANK.versions, kubelet: [1, 32] } }, {}, 'error Programs'],
-    [{ versions: { ...BLANK.versions, kubelet: [1, 37] } }, {}, 'error KubeletVersion'],
+    [{ versions: { ...BLANK.versions, kubelet: [1, 32, 0] } }, {}, 'error Programs'],
+    [{ versions: { ...BLANK.versions, kubelet: [1, 37, 0] } }, {}, 'error KubeletVersion'],
     [own("bin_dir = ''\nSystemdCgroup = true"), {}, ''],
     [own('SystemdCgroup = false'), {}, 'warning Containerd'],
     [own('disabled_plugins = ["cri"]\nSystemdCgroup = true'), {}, 'error Containerd'],
@@ -181,6 +120,12 @@ test('a bad command line is rejected', async () => {
     ['master', { set: 'tls-sans=a' }, /unknown setting/],
     ['master', { set: 'audit-policy-file=policy.yaml' }, /absolute/],
     ['master', { mirror: 'https://user:word@mirror.example' }, /without credentials/],
+    ['master', { 'runc-version': '1.4.3' }, /needs --install/],
+    ['master', { install: 'true', 'runc-version': '1.4' }, /three numbers/],
+    ['master', { 'reserved-memory': '512' }, /such as 2Gi/],
+    ['master', { 'node-labels': 'node-role.kubernetes.io/worker=' }, /kubectl label/],
+    ['master', { 'node-taints': 'a=b' }, /NoSchedule/],
+    ['master', { 'kubelet-arg': 'node-ip=10.0.0.9' }, /its own flags/],
   ];
   for (const [role, flags, expected] of rows) await assert.rejects(requestOf(role, flags), expected);
 });
@@ -256,4 +201,50 @@ test('a flag of a restore is never ignored', async () => {
     [{ ...SNAPSHOT, 'backup-url': 's3://b/p' }, /config set/],
   ];
   for (const [flags, expected] of rows) await assert.rejects(requestOf('master', flags), expected);
+});
+
+test("a node's files fit its programs, and yield to the user's settings", () => {
+  const withContainerd = (containerd: Facts['versions']['containerd'], dropIns = '') => ({
+    versions: { ...BLANK.versions, containerd },
+    containerd: { ...BLANK.containerd, dropIns },
+  });
+  const rows: readonly [Partial<Facts>, RegExp, isExpected: boolean][] = [
+    [withContainerd([1, 7, 0]), /version = 2.*grpc\.v1\.cri".registry/s, true],
+    [withContainerd([2, 1, 0]), /version = 3.*cri\.v1\.images".registry/s, true],
+    [withContainerd([2, 1, 0], 'version = 2'), /version = 2/, true],
+    [withContainerd([2, 3, 0], 'version = 2'), /version = 4/, true],
+    [withContainerd([2, 3, 0], '[plugins.cri.registry.mirrors."docker.io"]'), /config_path/, false],
+    [{}, /proxy\.env \(secret/, true],
+    [{ containerd: { ...BLANK.containerd, hasProxy: true } }, /proxy\.env \(secret/, false],
+    [{}, /MemoryMin=1530M.*systemReserved: \{memory: 1530Mi\}/s, true],
+    [{ memoryBytes: 2 ** 30 }, /memory: 512Mi/, true],
+    [{ kubeletSettings: 'kubeReserved:\n  memory: 1Gi' }, /systemReserved/, false],
+    [{ kubeletSettings: 'shutdownGracePeriod: 0s\nshutdownGracePeriodCriticalPods: 0s' }, /Period: 30s/, true],
+    [{ kubeletSettings: 'shutdownGracePeriodByPodPriority:\n- priority: 0' }, /shutdownGracePeriod/, false],
+    [{ podInterfaces: ['cni0'] }, /ip link delete cni0/, true],
+  ];
+  for (const [facts, pattern, isExpected] of rows) {
+    const { stages } = planSetup(situationOf(REQUESTS['the first master'], { ...BLANK, ...facts }));
+    assert.equal(pattern.test(describeStages(stages)), isExpected, `${pattern} with ${JSON.stringify(facts)}`);
+  }
+});
+
+test("a checksum is found in a release's signed list", () => {
+  const list = `-----BEGIN PGP SIGNED MESSAGE-----\n\n${'a'.repeat(64)}  runc.amd64\r\n${'b'.repeat(64)} *runc.arm64\n`;
+  const found = ['runc.amd64', 'runc.arm64', 'runc'].map((file) => checksumIn(list, file)?.[0]);
+  assert.deepEqual(found, ['a', 'b', undefined]);
+});
+
+test('the manual has the version of every component', () => {
+  const rows = readFileSync('docs/reference/setup.md', 'utf8').split('\n');
+  const programs = Object.entries(COMPONENTS.programs).map(([name, { version }]) => [name, version]);
+  const images = Object.values(COMPONENTS.images).map(({ repository, tag }) => [
+    repository,
+    ...(typeof tag === 'string' ? [tag] : Object.values(tag)),
+  ]);
+  for (const words of [...programs, ...images])
+    assert.ok(
+      rows.some((row) => words.every((word) => row.includes(word))),
+      words.join(),
+    );
 });

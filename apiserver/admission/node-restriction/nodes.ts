@@ -45,7 +45,7 @@ const KUBELET_LABELS: ReadonlySet<string> = new Set([
 ]);
 
 /** Labels in Kubernetes' own domains steer Pods to nodes, so a kubelet may set only those that describe its machine. */
-function mayLabel(label: string): boolean {
+export function mayLabel(label: string): boolean {
   const slash = label.indexOf('/');
   const isIn = (domain: string): boolean => `.${label.slice(0, Math.max(slash, 0))}`.endsWith(`.${domain}`);
   if (isIn('node-restriction.kubernetes.io')) return false;

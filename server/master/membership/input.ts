@@ -21,7 +21,9 @@ export function readJoinInput(
   { host, hasStarted }: { readonly host: Host; readonly hasStarted: boolean },
 ): JoinInput {
   assertCompatible(settings);
-  const urls = [...new Set(settings.get('join').flatMap((text) => urlOf(text) ?? (hasStarted ? [] : rejectUrl(text))))];
+  const urls = [
+    ...new Set(settings.get('join').flatMap((text) => joinUrlOf(text) ?? (hasStarted ? [] : rejectUrl(text)))),
+  ];
   if (settings.has('join') && urls.length === 0 && !hasStarted) rejectUrl('');
   const flag = (['token', 'token-file'] as const).find((name) => settings.has(name));
   const file = settings.given('token-file');
@@ -61,9 +63,10 @@ function assertCompatible(settings: Settings): void {
 }
 
 /** Returns the URL of an entry of --join. Errors: UsageError. */
-export const requireJoinUrl = (entry: string): string => urlOf(entry) ?? rejectUrl(entry);
+export const requireJoinUrl = (entry: string): string => joinUrlOf(entry) ?? rejectUrl(entry);
 
-function urlOf(entry: string): string | undefined {
+/** Returns the URL of a master's API for an address, or undefined if that is malformed. */
+export function joinUrlOf(entry: string): string | undefined {
   const text = isIPv6(entry) ? `[${entry}]` : withoutSlash(entry);
   const withScheme = text.includes('://') ? text : `https://${text}`;
   const url = /:\d+$/.test(withScheme) ? withScheme : `${withScheme}:6443`;

@@ -1,0 +1,77 @@
+/** containerd's configuration and unit. */
+
+import { isOlder, type Version } from '../../base/semantic-version.ts';
+import { publicFile } from './contents.ts';
+import { formatCredentials } from './credentials.ts';
+import type { Facts, FileSpec, Situation } from './model.ts';
+import { FILES, NODE } from './places.ts';
+import { isWritable, when } from './steps.ts';
+
+/** Containers outlive a restart of containerd, which manages their cgroups itself. */
+export const CONTAINERD_UNIT = publicFile(FILES.containerdUnit, [
+  '[Unit]',
+  'Description=containerd',
+  'After=network.target systemd-modules-load.service',
+  '[Service]',
+  'Type=notify',
+  'ExecStart=/usr/local/bin/containerd',
+  'Restart=always',
+  'RestartSec=2s',
+  'KillMode=process',
+  'Delegate=yes',
+  'TasksMax=infinity',
+  'OOMScoreAdjust=-999',
+  '[Install]',
+  'WantedBy=multi-user.target',
+]);
+
+/** Containers inherit the limit, and systemd's 1,024 files are too few for servers such as Envoy. */
+const DROP_IN = publicFile(FILES.containerdDropIn, [
+  '[Service]',
+  `EnvironmentFile=-${FILES.proxy}`,
+  'LimitNOFILE=1048576',
+]);
+
+/** Returns the files for a containerd of this version. A configuration of the user's is kept. */
+export const containerdFiles = (situation: Situation, version: Version): readonly FileSpec[] => [
+  ...when(isWritable(situation.facts, FILES.containerd), configOf(situation.facts, version)),
+  DROP_IN,
+  ...proxyFile(situation),
+];
+
+/** Returns the cgroup driver of containerd, which the kubelet must share. */
+export const cgroupDriverOf = (facts: Facts): 'systemd' | 'cgroupfs' =>
+  isWritable(facts, FILES.containerd) || /SystemdCgroup = true/.test(facts.containerd.config) ? 'systemd' : 'cgroupfs';
+
+function configOf({ containerd: { dropIns } }: Facts, version: Version): FileSpec {
+  const format = formatOf(version, dropIns);
+  const plugin = (name: string): string => `plugins."io.containerd.${format === 2 ? 'grpc.v1.cri' : `cri.v1.${name}`}"`;
+  // containerd rejects these older settings beside `config_path`.
+  const hasRegistries = /^[^#\n]*(?:\bmirrors\b|\.tls\])/m.test(dropIns);
+  return publicFile(FILES.containerd, [
+    `version = ${format}`,
+    `imports = ["${NODE.containerdDropIns}/*.toml"]`,
+    `[${plugin('runtime')}.containerd.runtimes.runc]`,
+    '  runtime_type = "io.containerd.runc.v2"',
+    '  options = { SystemdCgroup = true }',
+    ...when(!hasRegistries, `[${plugin('images')}.registry]`, `  config_path = "${NODE.registries}"`),
+  ]);
+}
+
+/**
+ * containerd 2.3 migrates each older drop-in, and rejects a newer one. 2.0 to 2.2 migrate only the merged files, and
+ * would lose the runtimes of an older drop-in.
+ */
+function formatOf(version: Version, dropIns: string): number {
+  if (!isOlder(version, [2, 3, 0])) return 4;
+  return isOlder(version, [2, 0, 0]) || /^\s*version\s*=\s*2\b/m.test(dropIns) ? 2 : 3;
+}
+
+/** A node that has pulled its images without a proxy gets none later. The URLs may contain a password. */
+function proxyFile({ facts, cluster }: Situation): readonly FileSpec[] {
+  const { NO_PROXY = '', ...proxies } = facts.proxy;
+  const isWanted = FILES.proxy in facts.hashes || (!facts.isNode && !facts.containerd.hasProxy);
+  const direct = [NO_PROXY, 'localhost', '127.0.0.1', '.svc', '.cluster.local', ...cluster.ranges];
+  const text = formatCredentials({ ...proxies, NO_PROXY: direct.filter(Boolean).join() });
+  return when(isWanted && Object.keys(proxies).length > 0, { path: FILES.proxy, text, mode: 0o600 });
+}

@@ -1,0 +1,41 @@
+/** The memory that Pods may not use. The master is no Pod, so the scheduler does not count it. */
+
+import { publicFile } from './contents.ts';
+import type { Choices, Facts, FileSpec, Role, Situation } from './model.ts';
+import { FILES } from './places.ts';
+import { when } from './steps.ts';
+
+export const MIB = 2 ** 20;
+
+/** For the kernel, the kubelet, containerd and the balancer. */
+const systemMibOf = ({ memoryBytes }: Facts): number => Math.min(384 + (0.03 * memoryBytes) / MIB, 4096);
+
+/** Returns the default, which leaves Pods at least half of the machine. */
+function defaultReservedMib(role: Role, facts: Facts): number {
+  const totalMib = facts.memoryBytes / MIB;
+  const masterMib = role === 'master' ? Math.min(totalMib / 4, 8192) : 0;
+  return Math.floor(Math.min(systemMibOf(facts) + masterMib, totalMib / 2));
+}
+
+/** A kubelet that restarts rejects the Pods that no longer fit, so only an update gives an existing node the default. */
+export const reservationOf = ({ request, facts }: Situation): Choices['reservedMib'] =>
+  request.reservedMib ?? (facts.isNode ? undefined : 'default');
+
+/** Returns the amount that is reserved. */
+export function reservedMibOf(situation: Situation): number {
+  const chosen = reservationOf(situation) ?? 0;
+  return chosen === 'default' ? defaultReservedMib(situation.request.role, situation.facts) : chosen;
+}
+
+/** Returns the drop-ins that keep the kernel from reclaiming the reserved memory. */
+export function protectionFiles(situation: Situation): readonly FileSpec[] {
+  const reservedMib = reservedMibOf(situation);
+  const masterMib = Math.floor(reservedMib / 2);
+  return [
+    publicFile(FILES.systemMemory, ['[Slice]', `MemoryMin=${reservedMib}M`]),
+    ...when(
+      situation.request.role === 'master',
+      publicFile(FILES.masterMemory, ['[Service]', `MemoryMin=${masterMib}M`]),
+    ),
+  ];
+}

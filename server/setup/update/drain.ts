@@ -1,0 +1,70 @@
+/** Takes a node out of service and returns it. A kubelet may cordon its own Node, and evict its own Pods. */
+
+import type { Node } from '../../../apiserver/api/core/node.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
+import { readPodsOn } from '../../check/survey.ts';
+import { NOT_FOUND } from '../../master/state/admin-api.ts';
+import { podName } from '../../nodes/pod-state.ts';
+import type { Say } from '../model.ts';
+import { messageIn, type NodeApi } from '../node-api.ts';
+import { waitFor } from '../wait.ts';
+
+/** Distinguishes an update's cordon from one that the user wants to keep. */
+const CORDONED = 'setup.keelson/cordoned';
+
+/** Returns the kind of the controller that would replace a Pod. */
+export const ownerKindOf = ({ metadata }: Pod): string | undefined =>
+  metadata.ownerReferences?.find(({ controller }) => controller)?.kind;
+
+/** Reports whether a drain evicts a Pod. The others could not return elsewhere, and survive the restarts. */
+export const isMovable = (pod: Pod): boolean =>
+  !hasEnded(pod) && ![undefined, 'DaemonSet', 'Node'].includes(ownerKindOf(pod));
+
+/** Evicts the node's Pods as their budgets allow. If that fails, the node takes Pods again. Errors: ExitError. */
+export async function drain(api: NodeApi, name: string, wait: { say: Say; timeoutMs: number }): Promise<void> {
+  const path = `/api/v1/nodes/${name}`;
+  const node = await api.read<Node>(path);
+  if (node === undefined) throw createFailure(`the cluster has no node ${name}; restart the kubelet to register it`);
+  const wasInService = node.spec.unschedulable !== true;
+  if (wasInService)
+    await api.call('PATCH', path, { metadata: { annotations: { [CORDONED]: 'true' } }, spec: { unschedulable: true } });
+  const pods = await readPodsOn(api.read, name);
+  for (const pod of pods.filter((each) => ownerKindOf(each) === undefined && !hasEnded(each)))
+    wait.say(`  the Pod ${podName(pod)} has no controller, and keeps running`);
+  // A Pod that tolerates the cordon may come back, and is evicted only once.
+  const uids = new Set(pods.filter(isMovable).map(({ metadata }) => metadata.uid));
+  const advice = 'if no other node can take its Pods, --drain=false keeps them running';
+  await waitFor({ ...wait, advice }, async () => {
+    const left = (await readPodsOn(api.read, name)).filter(({ metadata }) => uids.has(metadata.uid));
+    const refusals = [];
+    for (const pod of left) if (pod.metadata.deletionTimestamp === undefined) refusals.push(await evict(api, pod));
+    return refusals.find(Boolean) ?? (left[0] && `the Pod ${podName(left[0])} to stop`);
+  }).catch(async (error: unknown) => {
+    if (wasInService) await uncordon(api, name).catch(() => wait.say(`  ${name} stays cordoned`));
+    throw error;
+  });
+}
+
+/** Lifts the cordon of an update, and reports whether the node takes Pods. Errors: ExitError. */
+export async function uncordon(api: NodeApi, name: string): Promise<boolean> {
+  const path = `/api/v1/nodes/${name}`;
+  const node = await api.read<Node>(path);
+  if (node?.metadata.annotations?.[CORDONED] === undefined) return node?.spec.unschedulable !== true;
+  await api.call('PATCH', path, { metadata: { annotations: { [CORDONED]: null } }, spec: { unschedulable: null } });
+  return true;
+}
+
+/** Asks for a Pod's eviction, and returns why it is refused. */
+export async function evict(api: NodeApi, pod: Pod): Promise<string | undefined> {
+  const { namespace, name, uid } = pod.metadata;
+  const eviction = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name },
+    deleteOptions: { preconditions: { uid } },
+  };
+  const { status, body } = await api.send('POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction);
+  return status < 300 || status === NOT_FOUND ? undefined : `the eviction of ${podName(pod)} (${messageIn(body)})`;
+}

@@ -1,0 +1,107 @@
+/** The second half of an update, which needs the API: the node's programs and files. */
+
+import type { Node } from '../../../apiserver/api/core/node.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { RELEASES, type Release } from '../../../apiserver/scheme/releases.ts';
+import { versionIn } from '../../../base/semantic-version.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import { listAll } from '../../../kube-client/list.ts';
+import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
+import { heldRequestsOf } from '../../../workloads/scheduler/requests.ts';
+import { readPodsOn } from '../../check/survey.ts';
+import { adminAccess } from '../../master/state/admin-api.ts';
+import { isReady } from '../../nodes/pod-state.ts';
+import { apply, choicesOf, type Means, review } from '../apply.ts';
+import { warning } from '../findings.ts';
+import { inspectMachine } from '../inspect.ts';
+import { hasApt, sourceSteps } from '../install.ts';
+import { MASTER } from '../join-commands.ts';
+import { findLacks, isManaged } from '../lacks.ts';
+import { MIB, reservedMibOf } from '../memory.ts';
+import type { Choices, Plan, Situation } from '../model.ts';
+import { connect, connectAsKubelet } from '../node-api.ts';
+import { query } from '../program.ts';
+import { allowedStages } from '../services.ts';
+import { isMovable } from './drain.ts';
+import { planNode } from './plan.ts';
+import { findStale } from './stale.ts';
+
+/** The kubelet's default threshold for evictions, which it does not offer to Pods either. */
+const EVICTION_MIB = 100;
+
+/** Updates and checks the node. Errors: UsageError, ExitError. */
+export async function updateNode(before: Situation, means: Means): Promise<void> {
+  const { request } = before;
+  const { ledger, say } = means;
+  const cluster = { ...before.cluster, release: await readRelease() };
+  const offeredKubelet = await refreshPackages({ ...before, cluster }, means);
+  const facts = await inspectMachine(ledger.record, request);
+  const options = {
+    stale: await findStale(),
+    mayDrain: request.update?.drains === true && (await hasOtherNode(before)),
+  };
+  const reserving = (reservedMib: Choices['reservedMib']): Situation => ({
+    ...before,
+    cluster,
+    facts,
+    offeredKubelet,
+    request: { ...request, reservedMib },
+  });
+
+  const kept = reserving(ledger.record.setup?.choices.reservedMib);
+  const wanted = reserving(request.reservedMib ?? 'default');
+  const wantedMib = reservedMibOf(wanted);
+  const pods = staying(await readPodsOn(connectAsKubelet().read, request.name), planNode(wanted, options));
+  const freeMib = facts.memoryBytes / MIB - EVICTION_MIB - requestedMibOf(pods);
+  const fits = wantedMib <= Math.max(freeMib, reservedMibOf(kept));
+  const situation = fits ? wanted : kept;
+  const { stages, findings } = planNode(situation, options);
+  const text = `the node's Pods leave no room to reserve ${wantedMib} MiB; drain it, and repeat this command`;
+  const plan = { stages, findings: [...findings, ...warning('Mem', !fits, text)] };
+  if (!review(plan, { isDryRun: request.isDryRun, say, unchanged: 'the node was not changed' })) return;
+  // The flags are kept only if they have worked.
+  await apply(plan, { ledger, say, situation });
+  await ledger.amend({ cluster, choices: choicesOf(situation) });
+}
+
+/** Returns the release that the cluster serves. Errors: ExitError, NoResponse. */
+export async function readRelease(): Promise<Release> {
+  const { major, minor } = (await connectAsKubelet().read<Record<string, string>>('/version')) ?? {};
+  const release = RELEASES.find((each) => each === `${major}.${minor}`);
+  if (release === undefined)
+    throw createFailure("this Keelson is too old for the cluster; give --package the masters'");
+  return release;
+}
+
+/** Returns the newest kubelet that the package manager offers, if setup installs that. */
+async function refreshPackages(situation: Situation, means: Means): Promise<string | undefined> {
+  const { request, facts, cluster } = situation;
+  const isOurs = isManaged('kubelet', facts) || findLacks(situation).kubelet.length > 0;
+  if (!request.installs || !isOurs || request.isDryRun) return undefined;
+  const stages = allowedStages(facts, [{ title: "Looking for Kubernetes' packages", steps: sourceSteps(situation) }]);
+  await apply({ findings: [], stages }, { ...means, situation });
+  if (request.versions?.kubelet !== undefined) return undefined;
+  const offer = hasApt(facts)
+    ? /Candidate: (.*)/.exec(await query('apt-cache', 'policy', 'kubelet'))?.[1]
+    : await query('dnf', 'repoquery', '--quiet', '--repo=kubernetes', '--latest-limit=1', '--qf=%{version}', 'kubelet');
+  const version = versionIn(offer ?? '')?.join('.');
+  if (version?.startsWith(`${cluster.release}.`)) return version;
+  throw createFailure(
+    `the package manager offers the kubelet ${version ?? 'in no version'}, not ${cluster.release}; set --kubelet-version`,
+  );
+}
+
+/** A kubelet may not list nodes. A worker always has the masters' nodes beside it. */
+async function hasOtherNode({ request: { name, role } }: Situation): Promise<boolean> {
+  if (role === 'worker') return true;
+  const nodes = await listAll<Node>(connect(adminAccess(MASTER)).read, '/api/v1/nodes');
+  return nodes.some((node) => node.metadata.name !== name && isReady(node) && node.spec.unschedulable !== true);
+}
+
+function staying(pods: readonly Pod[], { stages }: Plan): readonly Pod[] {
+  const drains = stages.some(({ steps }) => steps.some((step) => step.type === 'task' && step.task === 'drain'));
+  return pods.filter((pod) => !hasEnded(pod) && !(drains && isMovable(pod)));
+}
+
+const requestedMibOf = (pods: readonly Pod[]): number =>
+  pods.reduce((sum, pod) => sum + (heldRequestsOf(pod).get('memory') ?? 0), 0) / 1000 / MIB;

@@ -1,0 +1,155 @@
+/** Plans the two halves of an update. It does no I/O. */
+
+import { minorOf } from '../../../apiserver/scheme/releases.ts';
+import { checkContainerd, checkPrograms, checkReservation } from '../checks.ts';
+import { containerdFiles } from '../containerd.ts';
+import { balancerConfig, masterConfig } from '../contents.ts';
+import { warning, withIgnored } from '../findings.ts';
+import { aptInstall, basicSteps, downloadSteps, replaceSteps } from '../install.ts';
+import { kubeletFiles } from '../kubelet.ts';
+import { finalVersionOf, findLacks, type Lacks } from '../lacks.ts';
+import {
+  type Finding,
+  INSTALLABLE,
+  type PackageFile,
+  type Plan,
+  type Situation,
+  type Stage,
+  type Step,
+} from '../model.ts';
+import { FILES, LEARNED_SERVERS, NODE } from '../places.ts';
+import { allowedStages, changedFiles, control, serviceSteps, systemSteps } from '../services.ts';
+import { edit, isWritable, run, task, when, write } from '../steps.ts';
+
+/** What has changed since each service started. */
+export type Stale = Readonly<
+  Record<'keelson-server' | 'keelson-balance' | 'containerd' | 'kubelet', 'program' | 'file' | undefined>
+>;
+
+interface KeelsonChanges {
+  readonly stale: Stale;
+  /** Undefined if it is installed already. */
+  readonly file: PackageFile | undefined;
+  /** Set if addresses change. `nodeIp` is the kubelet's flag. */
+  readonly move: { readonly nodeIp: string } | undefined;
+}
+
+/** Returns the steps for Keelson's own package and services, and for new addresses. They need no API. */
+export function planKeelson(situation: Situation, { stale, file, move }: KeelsonChanges): Plan {
+  const { request, facts, cluster } = situation;
+  const config = when(request.role === 'master', masterConfig(situation, { join: cluster.apiUrls.join() }));
+  const balancer = [balancerConfig(cluster)];
+  const restart = (unit: keyof Stale, files: typeof config): readonly Step[] =>
+    serviceSteps(facts, unit, { files, isStale: file !== undefined || stale[unit] !== undefined });
+  // The master runs during the installation, so that a busy or failing package manager does not keep it down.
+  const install = { title: 'Installing the package', steps: file === undefined ? [] : packageSteps(file) };
+  if (move !== undefined) {
+    const steps = [...changedFiles(facts, [...config, ...balancer]).map(write), ...moveSteps(situation, move.nodeIp)];
+    return { findings: [], stages: allowedStages(facts, [install, { title: 'Changing the addresses', steps }]) };
+  }
+  const master = [...when(file !== undefined, task('await-masters')), ...restart('keelson-server', config)];
+  return withoutEdited(
+    situation,
+    [],
+    [
+      install,
+      { title: 'Updating the master', steps: when(request.role === 'master', ...master) },
+      { title: 'Updating the balancer', steps: restart('keelson-balance', balancer) },
+    ],
+  );
+}
+
+/** Returns the steps for the node's programs and files. Everything is downloaded before a Pod is evicted. */
+export function planNode(situation: Situation, { stale, mayDrain }: { stale: Stale; mayDrain: boolean }): Plan {
+  const { request, facts } = situation;
+  const lacks = findLacks(situation);
+  const replaced = INSTALLABLE.filter((name) => request.installs && lacks[name].length > 0);
+  const isNewKubelet = replaced.includes('kubelet') || stale.kubelet === 'program';
+  const drains = mayDrain && (replaced.length > 0 || isNewKubelet || stale.containerd === 'program');
+  const versions = replaced.map((name) => `${name} ${finalVersionOf(name, situation, lacks).join('.')}`).join(', ');
+  const runtime = containerdFiles(situation, finalVersionOf('containerd', situation, lacks));
+  const kubelet = kubeletFiles(situation, finalVersionOf('kubelet', situation, lacks));
+  const restart = (unit: 'containerd' | 'kubelet', files: typeof kubelet): readonly Step[] =>
+    serviceSteps(facts, unit, { files, isStale: replaced.includes(unit) || stale[unit] !== undefined });
+  const downloads = [...basicSteps(situation, lacks), ...downloadSteps(situation, lacks)];
+  const onMaster = [...when(isWritable(facts, facts.administrator.kubeconfig), task('kubeconfig')), task('kube-proxy')];
+  return withoutEdited(situation, checkNode(situation, lacks), [
+    { title: 'Downloading', steps: when(request.installs, ...downloads) },
+    { title: 'Draining the node', steps: when(drains, task('drain')) },
+    { title: `Installing ${versions}`, steps: when(request.installs, ...replaceSteps(situation, lacks)) },
+    {
+      title: 'Updating the node',
+      steps: [
+        ...systemSteps(situation),
+        ...restart('containerd', runtime),
+        ...when(isNewKubelet, ...upgradeSteps(situation)),
+        ...restart('kubelet', kubelet),
+        ...when(request.role === 'master', ...onMaster),
+      ],
+    },
+    { title: 'Checking the node', steps: [task('return-to-service'), task('annotate')] },
+  ]);
+}
+
+function checkNode(situation: Situation, lacks: Lacks): readonly Finding[] {
+  const { request, facts, cluster } = situation;
+  const kubelet = finalVersionOf('kubelet', situation, lacks);
+  return withIgnored(request, [
+    ...checkContainerd(facts),
+    ...checkPrograms(situation, lacks),
+    ...checkReservation(situation),
+    ...warning(
+      'KubeletVersion',
+      kubelet[1] < minorOf(cluster.release),
+      `the kubelet stays at ${kubelet.join('.')} in a cluster of ${cluster.release}; --kubelet-version installs another`,
+    ),
+  ]);
+}
+
+/** The node works with its edited files, so they do not stop an update. */
+function withoutEdited({ facts }: Situation, findings: readonly Finding[], stages: readonly Stage[]): Plan {
+  const writes = stages.flatMap(({ steps }) => steps).filter((step) => step.type === 'write');
+  const kept = writes.flatMap(({ path }) =>
+    warning('File', !isWritable(facts, path), `${path} was edited, and stays as it is`),
+  );
+  return { findings: [...findings, ...kept], stages: allowedStages(facts, stages) };
+}
+
+function packageSteps({ path, format }: PackageFile): readonly Step[] {
+  if (format === 'deb') return aptInstall('--reinstall', '--allow-downgrades', '--allow-change-held-packages', path);
+  if (format === 'rpm') return [run('rpm', '--upgrade', '--force', path)];
+  return [
+    run('rm', '-rf', '/usr/local/lib/keelson', '/usr/local/share/doc/keelson'),
+    run('tar', '-C', '/usr/local', '--no-same-owner', '--no-overwrite-dir', '-xzf', path),
+    run('systemctl', 'daemon-reload'),
+  ];
+}
+
+/** In a file that the user has edited, only the addresses change. A master is not ready until most have moved. */
+function moveSteps({ request, facts, cluster }: Situation, nodeIp: string): readonly Step[] {
+  const urls = cluster.apiUrls.join();
+  const master = [
+    ...when(
+      !isWritable(facts, FILES.config),
+      edit(FILES.config, /^advertise-address:.*/m, `advertise-address: "${cluster.address}"`),
+      edit(FILES.config, /^join:.*(?:\r?\n *- .*)*/m, `join: "${urls}"`),
+    ),
+    control('stop', 'keelson-server'),
+    run('systemctl', 'start', '--no-block', 'keelson-server'),
+  ];
+  return [
+    ...when(request.role === 'master', ...master),
+    ...when(!isWritable(facts, FILES.balancer), edit(FILES.balancer, /--servers[ =][^\s"']+/, `--servers ${urls}`)),
+    control('stop', 'keelson-balance'),
+    run('rm', '-f', LEARNED_SERVERS),
+    control('start', 'keelson-balance'),
+    edit(NODE.kubeletFlags, /--node-ip=[^\s"]+/, `--node-ip=${nodeIp}`),
+    control('restart', 'kubelet'),
+  ];
+}
+
+/** kubeadm removes a flag that 1.35 has dropped only if the upgrade skips no release. */
+const upgradeSteps = ({ request: { ignored } }: Situation): readonly Step[] => [
+  run('kubeadm', 'upgrade', 'node', ...when(ignored.length > 0, `--ignore-preflight-errors=${ignored.join()}`)),
+  edit(NODE.kubeletFlags, / ?--pod-infra-container-image=[^\s"]+/, ''),
+];

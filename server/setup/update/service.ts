@@ -1,0 +1,36 @@
+import type { Node } from '../../../apiserver/api/core/node.ts';
+import { versionIn } from '../../../base/semantic-version.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import { awaitNode } from '../await-node.ts';
+import { SETUP_LIMITS } from '../limits.ts';
+import type { Request, Say } from '../model.ts';
+import { connectAsKubelet } from '../node-api.ts';
+import { query } from '../program.ts';
+import { waitFor } from '../wait.ts';
+import { uncordon } from './drain.ts';
+
+/** Checks the updated node, and then lets it take Pods. Errors: ExitError. */
+export async function returnToService(request: Request, say: Say): Promise<void> {
+  const { name } = request;
+  await awaitKubelet(name, say);
+  if (!(await awaitNode(request, say))) throw createFailure('the check has failed, so a drained node stays cordoned');
+  if (!(await uncordon(connectAsKubelet(), name)))
+    say(`It was cordoned before, and stays so until you run kubectl uncordon ${name}.`);
+}
+
+/** The Node stays ready for a while after its kubelet has failed to start, so this needs a new heartbeat. */
+async function awaitKubelet(name: string, say: Say): Promise<void> {
+  const { read } = connectAsKubelet();
+  const installed = versionIn(await query('kubelet', '--version'))?.join();
+  const sinceMs = Date.now();
+  await waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, advice: 'see journalctl -u kubelet' }, async () => {
+    const lease = await read<{ readonly spec: { readonly renewTime?: string } }>(
+      `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}`,
+    );
+    const { nodeInfo } = (await read<Node>(`/api/v1/nodes/${name}`))?.status ?? {};
+    const isAlive = Date.parse(lease?.spec.renewTime ?? '') >= sinceMs;
+    return isAlive && versionIn(nodeInfo?.kubeletVersion ?? '')?.join() === installed
+      ? undefined
+      : "the kubelet's heartbeat";
+  });
+}

@@ -1,0 +1,64 @@
+/** Lets one master restart at a time, and only while the others can serve. */
+
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { CALL } from '../../host/limits.ts';
+import { type JoinLock, tryJoinLock } from '../../master/rollout/lock.ts';
+import { adminAccess } from '../../master/state/admin-api.ts';
+import { requireRecord } from '../../master/state/directory.ts';
+import { MASTER_REQUEST } from '../../master/state/limits.ts';
+import { memberResponds, onStore } from '../../master/state/store-client.ts';
+import { MASTER } from '../join-commands.ts';
+import type { Say, Update } from '../model.ts';
+import { query } from '../program.ts';
+import { apiUrlsOf } from '../survey.ts';
+import { waitFor } from '../wait.ts';
+
+const ADVICE = 'see sudo keelson status, or accept an outage with --wait-for-masters=false';
+
+/** Runs `work` under the masters' lock, which joins and rollouts take too. Errors: ExitError. */
+export async function inTurn(update: Update, say: Say, work: () => Promise<void>): Promise<void> {
+  if (!(await mustWait(update))) return work();
+  await onStore(MASTER, 'cannot update this master', async (kv) => {
+    let lock: JoinLock | undefined;
+    await waitFor({ say, timeoutMs: update.timeoutMs, advice: ADVICE }, async () => {
+      // A master that is down may need the lock to return.
+      const down = await findDown(kv);
+      if (down !== undefined) return down;
+      const taken = await tryJoinLock(kv, `the master ${requireRecord(MASTER).name}`, MASTER.clock);
+      if ('holder' in taken) return `${taken.holder}, which is joining or restarting`;
+      lock = taken;
+      return undefined;
+    });
+    await work().finally(() => lock?.release());
+  });
+}
+
+/** Waits until all other masters are ready. Errors: ExitError. */
+export async function awaitMasters(update: Update, say: Say): Promise<void> {
+  if (!(await mustWait(update))) return;
+  await waitFor({ say, timeoutMs: update.timeoutMs, advice: ADVICE }, () => onStore(MASTER, 'the store', findDown));
+}
+
+/** Reports whether the API server at a URL is ready, which includes a read through its member. */
+export const isApiReady = (url: string): Promise<boolean> =>
+  MASTER.send(adminAccess(MASTER), { ...MASTER_REQUEST, url: `${url}/readyz` }).then(
+    ({ status }) => status === 200,
+    () => false,
+  );
+
+/** The restart of a master that is down costs nothing, and may be its cure. */
+const mustWait = async ({ awaitsMasters }: Update): Promise<boolean> =>
+  awaitsMasters &&
+  ((await query('systemctl', 'is-active', 'keelson-server')).trim() === 'active' ||
+    (await memberResponds(MASTER, [requireRecord(MASTER).clientUrl])));
+
+async function findDown(kv: KvClient): Promise<string | undefined> {
+  const { apiUrl, name: own } = requireRecord(MASTER);
+  const { members } = await kv.memberList({ linearizable: false }, CALL);
+  for (const { name, clientURLs, isLearner } of members) {
+    if (name === own || isLearner) continue;
+    const [, url] = apiUrlsOf({ apiUrl, others: clientURLs });
+    if (url === undefined || !(await isApiReady(url))) return `the master ${name}, which is not ready`;
+  }
+  return undefined;
+}

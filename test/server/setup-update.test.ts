@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createRequest } from '../../pki/certificate.ts';
+import { parseCertificateRequest } from '../../pki/certificate-request.ts';
+import { describeStages } from '../../server/setup/describe.ts';
+import { wantedVersionOf } from '../../server/setup/lacks.ts';
+import { type Facts, INSTALLABLE, type Installable, type Plan, type Request } from '../../server/setup/model.ts';
+import { FILES } from '../../server/setup/places.ts';
+import { planSetup } from '../../server/setup/plan.ts';
+import { withAddresses } from '../../server/setup/update/move.ts';
+import { planKeelson, planNode, type Stale } from '../../server/setup/update/plan.ts';
+import { readPackageFlag, readUpdate } from '../../server/setup/update/request.ts';
+import { BLANK, factsAfter, REQUESTS, situationOf, stepsOf } from './setup-kit.ts';
+
+const CURRENT: Stale = {
+  'keelson-server': undefined,
+  'keelson-balance': undefined,
+  containerd: undefined,
+  kubelet: undefined,
+};
+const NOTHING = { stale: CURRENT, file: undefined, move: undefined };
+const INSTALLATIONS = { containerd: /tar -C/, runc: /mv \S+runc/, kubelet: /apt-mark hold/ };
+const textOf = ({ stages }: Plan): string => describeStages(stages);
+
+/** Returns an update of a machine on which setup has installed all programs. */
+async function updateOf(setup: Request, flags: Record<string, string> = {}, outdated: readonly Installable[] = []) {
+  const versions = { ...BLANK.versions };
+  const bare = {
+    ...BLANK,
+    programs: ['apt-get'],
+    versions: { ...versions, containerd: undefined, kubelet: undefined },
+  };
+  const first = situationOf({ ...setup, installs: true }, bare);
+  for (const name of INSTALLABLE) if (!outdated.includes(name)) versions[name] = wantedVersionOf(name, first);
+  const facts: Facts = { ...factsAfter(first, stepsOf(planSetup(first))), programs: BLANK.programs, versions };
+  const earlier = facts.record.setup?.choices ?? assert.fail();
+  const request = await readUpdate(new Map(Object.entries(flags)), earlier, async () => '');
+  return { ...first, facts, request };
+}
+
+for (const [name, setup] of Object.entries(REQUESTS)) {
+  test(`an update of ${name} downloads, drains and replaces exactly the outdated programs, in that order`, async () => {
+    for (let subset = 0; subset < 2 ** INSTALLABLE.length; subset++) {
+      const outdated = INSTALLABLE.filter((_, i) => subset & (1 << i));
+      const situation = await updateOf(setup, {}, outdated);
+      const plan = planNode(situation, { stale: CURRENT, mayDrain: true });
+      const [before = '', after = ''] = textOf(plan).split('Draining the node');
+      assert.deepEqual(plan.findings, []);
+      assert.equal(after !== '', outdated.length > 0);
+      assert.doesNotMatch(before, /restart|write \//);
+      assert.doesNotMatch(after, /curl -/);
+      assert.deepEqual(
+        INSTALLABLE.filter((each) => INSTALLATIONS[each].test(after)),
+        outdated,
+      );
+      for (const unit of ['containerd', 'kubelet'] as const)
+        assert.equal(after.includes(`restart ${unit}`), outdated.includes(unit));
+      assert.doesNotMatch(textOf(planKeelson(situation, NOTHING)), /restart|write \//);
+      const repeated = planSetup({ ...situation, request: { ...situation.request, update: undefined } });
+      assert.doesNotMatch(textOf(repeated), /Installing/);
+    }
+  });
+
+  test(`an update of ${name} replaces no edited file, and continues`, async () => {
+    const situation = await updateOf(setup, {}, INSTALLABLE);
+    for (const path of Object.values(FILES)) {
+      const edited = {
+        ...situation,
+        facts: { ...situation.facts, hashes: { ...situation.facts.hashes, [path]: 'x' } },
+      };
+      const moves = [undefined, { nodeIp: '10.0.0.1' }].map((move) => planKeelson(edited, { ...NOTHING, move }));
+      for (const plan of [...moves, planNode(edited, { stale: CURRENT, mayDrain: true })]) {
+        assert.ok(!stepsOf(plan).some((step) => step.type === 'write' && step.path === path), path);
+        assert.ok(
+          plan.findings.every(({ level }) => level === 'warning'),
+          path,
+        );
+      }
+    }
+  });
+}
+
+test('an interrupted update is finished, and only a new program needs a drain', async () => {
+  const situation = await updateOf(REQUESTS['another master']);
+  for (const unit of Object.keys(CURRENT))
+    for (const change of ['program', 'file']) {
+      const stale = { ...CURRENT, [unit]: change };
+      const text = [planKeelson(situation, { ...NOTHING, stale }), planNode(situation, { stale, mayDrain: true })]
+        .map(textOf)
+        .join('\n');
+      assert.deepEqual(text.match(/(?<=restart )\S+/g), [unit]);
+      assert.equal(text.includes('Draining'), change === 'program' && !unit.startsWith('keelson'));
+    }
+});
+
+test('flags choose an older version, or keep the programs', async () => {
+  const rows: readonly [Record<string, string>, RegExp][] = [
+    [{ 'kubelet-version': 'v1.35.2' }, /--allow-downgrades 'kubelet=1\.35\.2-\*'/],
+    [{ 'runc-version': `1.3.7@sha256:${'a'.repeat(64)}` }, /v1\.3\.7\/runc\.amd64\n.* with a{64}/],
+    [{ install: 'false' }, /^Updating the node/],
+  ];
+  for (const [flags, expected] of rows) {
+    const situation = await updateOf(REQUESTS['a worker'], flags, INSTALLABLE);
+    assert.match(textOf(planNode(situation, { stale: CURRENT, mayDrain: true })), expected);
+  }
+  assert.throws(() => readPackageFlag(new Map([['package', 'keelson.tgz']])), /must end in/);
+});
+
+test('a machine moves only to an address that it has', async () => {
+  const move = async (setup: Request, flags: Record<string, string>): Promise<string> => {
+    const { cluster, request, facts } = await updateOf(setup, flags);
+    const { address, apiUrls } = withAddresses(cluster, request, { ...facts, networks: ['10.1.0.1/24'] });
+    return `${address} ${apiUrls}`;
+  };
+  const master = REQUESTS['another master'];
+  assert.equal(
+    await move(master, { masters: '10.1.0.2,10.1.0.1' }),
+    '10.1.0.1 https://10.1.0.2:6443,https://10.1.0.1:6443',
+  );
+  assert.equal(await move(master, { 'advertise-address': '10.1.0.1' }), '10.1.0.1 https://10.0.0.2:6443');
+  await assert.rejects(move(master, {}), /set --advertise-address/);
+  await assert.rejects(move(master, { 'advertise-address': '10.1.0.1', masters: '10.1.0.2' }), /including this one/);
+  await assert.rejects(move(REQUESTS['a worker'], { masters: '10.1.0.1' }), /set --advertise-address/);
+});
+
+test("the request for a kubelet's certificate is valid", () => {
+  const parsed = parseCertificateRequest(Buffer.from(createRequest({ commonName: 'system:node:n1' }).requestPem));
+  assert.equal('subject' in parsed ? parsed.subject.commonName : parsed.problem, 'system:node:n1');
+});
