@@ -69,3 +69,13 @@ jobs:
           name: keelson-linux-${{ matrix.arch }}
           path: .build/packages
           include-hidden-files: true
+
+  downloads:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+      - run: npm run downloads
