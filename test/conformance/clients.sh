@@ -141,6 +141,7 @@ from_npm npm 'etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1
 from_npm jest jest@30.5.2
 from_conda conda 'minio-server=2025.01.20.14.49.07 kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3'
 from_conda helm kubernetes-helm=4.2.0
+from_conda old-kubelet kubernetes-node=1.33.4
 from_conda runc runc=1.4.1
 from_conda rclone rclone=1.73.3
 from_conda argocd 'argocd-cli=3.4.3 redis-server=8.8.0'

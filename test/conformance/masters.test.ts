@@ -86,7 +86,7 @@ async function issueNodeKubeconfigs(): Promise<void> {
 
 /** Follows the manual. The node has no SSH and no systemd: its script restarts a program that exits. */
 async function renewKubelet(): Promise<void> {
-  for (const { host, command } of stepsOf(readManual('operating/certificates.md#New credentials for a node'))) {
+  for (const { host, command } of stepsOf(readManual('reference/without-setup.md#New credentials for a node'))) {
     const files = /^scp (.*) n1:$/.exec(command)?.[1]?.split(' ');
     const plain = command.replace('sudo ', '').replace(/^systemctl restart (\w+)$/, 'kill $(cat /run/$1.pid)');
     if (files !== undefined)

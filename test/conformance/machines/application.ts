@@ -40,9 +40,8 @@ export class Application {
   async start(master: SystemdMachine): Promise<void> {
     await master.type('kubectl apply -f -', readFileSync(CLIENTS, 'utf8'));
     this.#token = (await master.type('kubectl create token default')).trim();
-    const template = { spec: { tolerations: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists' }] } };
     const strategy = { rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } };
-    await this.#send(WEB, { spec: { replicas: this.#all.length, strategy, template } });
+    await this.#send(WEB, { spec: { replicas: this.#all.length, strategy } });
     await this.settle();
   }
 

@@ -80,7 +80,7 @@ export function filesOf(name: MachineName): Readonly<Record<string, string>> {
     '/usr/lib/systemd/system/kubelet.service': KUBELET_UNIT,
     '/etc/kubernetes/manifests/.kubelet-keep': '',
     '/etc/kubernetes/kubelet.conf.d/50-container.conf': KUBELET_DROP_IN,
-    [CONTAINERD_DROP_IN]: containerdDropIn(2),
+    [CONTAINERD_DROP_IN]: containerdDropIn(3),
     [CNI_CONFIG]: JSON.stringify({ cniVersion: '1.0.0', name: 'routed', plugins }),
   };
 }

@@ -21,7 +21,7 @@ test('the page has at most 15 commands for five machines, and no file to edit', 
 });
 
 onCluster('its commands lead to an application, with encryption, an archive and balancers', async () => {
-  assert.equal(await m1.type('kubectl get pods -o jsonpath={..nodeName}'), 'n1 n1');
+  assert.match(await m1.type('kubectl get pods -o jsonpath={..nodeName}'), /^(?:n1 m\d|m\d n1)$/);
   assert.match(await cluster.assertHealthy(), /^Proof: /m);
   const tls = '--cacert store-ca.crt --cert store-client.crt --key store-client.key';
   const range = `sudo env --chdir=/var/lib/keelson/pki curl -fsS ${tls} -d @- https://10.0.0.1:2379/v3/kv/range`;

@@ -21,7 +21,10 @@ exec /opt/coredns -conf /dev/shm/Corefile`,
 };
 
 const IMAGES = [
-  { names: ['', '.1', '.2'].map((patch) => `registry.k8s.io/pause:3.10${patch}`), config: { Entrypoint: ['pause'] } },
+  {
+    names: ['3.6', '3.10', '3.10.1', '3.10.2'].map((tag) => `registry.k8s.io/pause:${tag}`),
+    config: { Entrypoint: ['pause'] },
+  },
   { names: RELEASES.map((release) => imageOf('coredns', release)), config: { Entrypoint: ['coredns'] } },
   {
     names: [

@@ -20,10 +20,10 @@ export async function buildPackage({ shared }: Rack, release?: Release): Promise
 /** Reports whether a master gets `API_SERVER_PROCESSES`. The others keep setup's `auto`. */
 export const hasFixedProcesses = (machine: string): boolean => IS_RELEASE_RUN || machine === 'm1';
 
-/** Adds the flags that setup and kubeadm need on a small machine without cgroup controllers and Flannel's images. */
+/** Adds the flags that setup needs on a small machine without cgroup controllers and Flannel's images. */
 export function inContainer(command: string, machine = 'm1'): string {
-  if (!/keelson setup (?:master|worker)|kubeadm upgrade/.test(command)) return command;
-  const addons = /--join|kubeadm/.test(command) ? '' : ' --addons coredns,kube-proxy';
+  if (!/keelson setup (?:master|worker)/.test(command)) return command;
+  const addons = command.includes('--join') ? '' : ' --addons coredns,kube-proxy';
   const processes =
     command.includes('setup master') && hasFixedProcesses(machine)
       ? ` --set apiserver-workers=${API_SERVER_PROCESSES}`

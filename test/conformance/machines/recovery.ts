@@ -35,7 +35,7 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     await reader.follow(`${RECOVERY}#A disk is damaged`);
   });
 
-  // `conformance/masters` follows the same sections with a real kubelet, but without systemd.
+  // `setup.test.ts` replaces them on one master and a worker.
   if (IS_RELEASE_RUN)
     procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
       await reader.follow(ROTATION, { only: /--ca$/ });
@@ -43,12 +43,8 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
         (await m1.attempt('script -qec "sudo keelson certs rotate --ca --finish" /dev/null')).stdout,
         /locked out: m1, m2, m3, n1\./,
       );
-      for (const { name } of machines.all)
-        await reader.follow('operating/certificates.md#New credentials for a node', { names: { n1: name } });
-      await Promise.all(
-        [m1, m2, m3].map(({ name }) => reader.follow(ROTATION, { only: /setup/, names: { m1: name } })),
-      );
-      await reader.follow(ROTATION, { only: /kubectl|--finish/ });
+      for (const { name } of machines.all) await reader.follow(ROTATION, { only: /setup/, names: { n1: name } });
+      await reader.follow(ROTATION, { only: /--finish/ });
     });
 
   procedure('a blank machine restores the archive and then a snapshot, and the old masters join it', async () => {

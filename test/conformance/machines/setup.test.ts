@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { CONTAINERD_VERSION } from '../../../server/setup/install.ts';
-import { clientAt } from '../../kit/cluster.ts';
-import { eventually, output, run } from '../../kit/process.ts';
+import { eventually } from '../../kit/process.ts';
 import { WAIT } from './application.ts';
-import { KUBELET_UNIT, OUTSIDE } from './files.ts';
 import type { SystemdMachine } from './machine.ts';
+import { MIRROR, startMirror, UNINSTALL } from './mirror.ts';
 import { buildPackage, inContainer } from './package.ts';
 import { bootMachines } from './rack.ts';
 
@@ -20,7 +17,11 @@ await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --instal
 
 const FOUND = inContainer('sudo keelson setup master');
 const filesOn = async (machine: SystemdMachine): Promise<readonly string[]> =>
-  (await machine.type('sudo find /etc /home -type f,l ! -name .kubelet-keep -printf "%p %s %m\\n" | sort')).split('\n');
+  (
+    await machine.type(
+      'sudo find /etc /home -type f,l ! -name .kubelet-keep ! -path "*/cache/*" -printf "%p %s %m\\n" | sort',
+    )
+  ).split('\n');
 const blank = await filesOn(m1);
 const joinCommand = async (): Promise<string> =>
   inContainer(JSON.parse(await m1.type('sudo keelson setup join-commands -o json')).worker.command);
@@ -56,16 +57,40 @@ test('a setup that loses power twice is finished by repeating it', async () => {
   await assertRejected(m1, `${FOUND} --cluster-cidr 10.200.0.0/16`, /keelson config set/);
 });
 
+test('one machine runs the sample application', async () => {
+  const sample = '--filename /usr/lib/keelson/docs/start/web.yaml';
+  await m1.type(`kubectl apply ${sample}; kubectl rollout status deployment/web; kubectl delete ${sample}`);
+});
+
 test('missing programs are reported, and installed from a mirror', async () => {
-  const [root, mirror] = [clientAt('machines/root'), join(machines.folder, 'mirror')];
-  const args = ['test/conformance/machines/mirror.sh', root, mirror, CONTAINERD_VERSION, '1.34'];
-  await output(run('bash', args, { input: KUBELET_UNIT, timeoutMs: 600_000 }));
-  machines.outside.start(join(root, 'bin/busybox'), ['httpd', '-f', '-p', `${OUTSIDE}:80`, '-h', mirror]);
-  await n1.type('sudo dpkg --purge containerd; sudo rm -r /usr/bin/kube* /opt/cni /lib/systemd/system/kubelet.service');
-  const command = `${await joinCommand()} --mirror http://${OUTSIDE}`;
+  const mirror = startMirror(machines);
+  const [version] = await Promise.all([mirror.addContainerd(), mirror.addKubernetes(), n1.type(UNINSTALL)]);
+  const registration = '--node-labels pool=a --node-taints gpu=x:PreferNoSchedule --kubelet-arg max-pods=50';
+  const command = `${await joinCommand()} --mirror ${MIRROR} ${registration}`;
   await assertRejected(n1, command.replace(/\w{16} \|/, `${'x'.repeat(16)} |`), /token is wrong/);
   await assertRejected(n1, command, /apt-get install .* kubelet.*containerd is missing, kubelet is missing/s);
-  assert.match(await n1.type(`${command} --install`), /The worker n1 is ready/);
+  assert.match(await n1.type(`${command} --install --containerd-version ${version}`), /The worker n1 is ready/);
+  const { metadata, spec, status } = JSON.parse(await m1.type('kubectl get node n1 -o json'));
+  assert.equal(metadata.labels.pool, 'a');
+  assert.ok(spec.taints.some(({ key }: { key: string }) => key === 'gpu'));
+  assert.equal(status.capacity.pods, '50');
+  assert.notEqual(status.allocatable.memory, status.capacity.memory);
+  await eventually('the delay of a shutdown', () => n1.type('systemd-inhibit --list | grep kubelet'), WAIT);
+});
+
+test('an update gives the nodes new credentials, and needs a token only after a lockout', async () => {
+  const update = 'sudo keelson setup update --install=false';
+  await n1.type('sudo tar -cf old.tar /etc/kubernetes /var/lib/kubelet/pki');
+  await m1.type('sudo keelson certs rotate --ca');
+  await Promise.all(machines.all.map((machine) => machine.type(update)));
+  // With a terminal, it fails if a node has no new certificate.
+  await m1.type('script -qec "sudo keelson certs rotate --ca --finish" /dev/null');
+  await n1.type('sudo tar -C / -xf old.tar');
+  assert.match((await n1.attempt(update)).stderr, /add --token-file/);
+  const [, token] = (await joinCommand()).split(' ');
+  await Promise.all([m1.type(update), n1.type(`${update} --token-file -`, token)]);
+  for (const machine of machines.all)
+    assert.equal(machine.read('/etc/kubernetes/pki/ca.crt'), m1.read('/var/lib/keelson/pki/ca.crt'));
 });
 
 test('a kubelet that finishes an interrupted join during the next setup stays joined', async () => {
@@ -73,7 +98,7 @@ test('a kubelet that finishes an interrupted join during the next setup stays jo
   const [file, unit] = ['/etc/kubernetes/kubelet.conf', '/run/systemd/system/kubelet.service.d'];
   await n1.type(`sudo mkdir ${unit}; sudo tee ${unit}/late.conf`, `[Service]\nExecStopPost=-mv /run/late ${file}\n`);
   await n1.type(`sudo systemctl daemon-reload; sudo mv ${file} /run/late`);
-  await m1.type('kubectl --cache-dir=/tmp/kubectl delete node n1');
+  await m1.type('kubectl delete node n1');
   assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
   await n1.type('test ! -e /run/late; systemctl is-active kubelet');
 });

@@ -6,6 +6,7 @@ import { IS_RELEASE_RUN, variants } from '../../kit/variants.ts';
 import { Application, WAIT } from './application.ts';
 import { startArgo } from './argo.ts';
 import { SERVICE_FAULTS } from './faults.ts';
+import { CONTAINERD_DROP_IN, containerdDropIn } from './files.ts';
 import { reportGaps } from './gaps.ts';
 import { buildPackage } from './package.ts';
 import { bootMachines } from './rack.ts';
@@ -65,7 +66,7 @@ async function setUpOldCluster(): Promise<void> {
   const prepare = `dpkg --install ${deb}
     echo 'DAEMON_ARGS="--listen 127.0.0.1:7443 --servers ${servers}"' > /etc/default/keelson-balance
     sysctl net.ipv4.ip_forward=1
-    cp /etc/containerd/conf.d/container.toml /etc/containerd/config.toml
+    rm ${CONTAINERD_DROP_IN}; echo '${containerdDropIn(2)}' > /etc/containerd/config.toml
     sed -i 's|bin/kubelet|& --config-dir=/etc/kubernetes/kubelet.conf.d|' /lib/systemd/system/kubelet.service
     systemctl enable --now keelson-balance containerd`;
   await Promise.all(machines.all.map((machine) => machine.type('sudo sh -ec "$(cat)"', prepare)));

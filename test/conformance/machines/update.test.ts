@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { clientAt } from '../../kit/cluster.ts';
+import { eventually } from '../../kit/process.ts';
+import { Application, WAIT } from './application.ts';
+import { CONTAINERD_DROP_IN, containerdDropIn } from './files.ts';
+import { reportGaps } from './gaps.ts';
+import { MIRROR, startMirror, UNINSTALL } from './mirror.ts';
+import { buildPackage, inContainer } from './package.ts';
+import { bootMachines } from './rack.ts';
+import { Reader } from './reader.ts';
+
+/** `keelson setup update` on machines that 0.5.0 has set up, under an application. The tests build on each other. */
+
+const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
+after(() => machines.close());
+const [m1, m2, m3, n1] = [machines.get('m1'), machines.get('m2'), machines.get('m3'), machines.get('n1')];
+const mirror = startMirror(machines);
+const application = new Application(machines.all);
+const [deb] = await Promise.all([buildPackage(machines), setUpOldCluster()]);
+const [containerd, runc] = await Promise.all([mirror.addContainerd(), mirror.addRunc(), mirror.addKubernetes()]);
+
+const UPDATE = 'sudo keelson setup update';
+const VERSIONS = `--containerd-version ${containerd} --runc-version ${runc}`;
+const STARTS = 'systemctl show --property=InvocationID keelson-server keelson-balance containerd kubelet';
+const PODS = 'kubectl get pods -l app=web -o jsonpath={..metadata.uid}{..restartCount}';
+const NODE = 'kubectl get node n1 -o wide --no-headers';
+
+test('the masters get the new package, and keep their Pods', async (t) => {
+  await m1.type('kubectl apply -f -', readFileSync('docs/start/web.yaml', 'utf8'));
+  await application.start(m1);
+  const before = await m1.type(PODS);
+  const reader = new Reader(machines, '');
+  const gaps = await application.measure(async () => {
+    for (const master of [m1, m2, m3]) {
+      await master.type(`ln -s ${deb} keelson.deb`);
+      await reader.follow('operating/upgrading.md#From 0.5.0', { names: { m1: master.name } });
+      await master.type('test -z "$(sudo find /proc/[0-9]*/exe -lname "*keelson*deleted*" 2>/dev/null)"');
+    }
+  });
+  reportGaps(t, gaps, 'upgrade');
+  assert.equal(await m1.type(PODS), before);
+  assert.doesNotMatch(await m1.type('kubectl -n kube-system get daemonset kube-proxy -o wide'), /v1\.34\.0/);
+  assert.match((await m1.attempt('sudo keelson status')).stdout, /\bn1\b.*setup update/s);
+});
+
+test('a bad download and a disruption budget leave the worker in service', async () => {
+  await n1.type(`sudo dpkg --install ${deb}`);
+  const limit = (count: number) => m1.type(`kubectl patch pdb web -p '{"spec":{"maxUnavailable":${count}}}'`);
+  await limit(0);
+  const before = await m1.type(PODS);
+  const failures = [
+    [`${VERSIONS}@sha256:${'0'.repeat(64)}`, /has the checksum/],
+    [`${VERSIONS} --timeout 3s`, /the eviction of default\/web-.*budget web/],
+  ] as const;
+  for (const [flags, expected] of failures) {
+    assert.match((await n1.attempt(`${UPDATE} ${flags}`)).stderr, expected);
+    assert.match(await m1.type(NODE), / Ready .* v1\.33\..*containerd:\/\/1\.6/);
+  }
+  assert.equal(await m1.type(PODS), before);
+  await limit(1);
+});
+
+test('the worker is drained, and gets a new kubelet, containerd and runc', async (t) => {
+  const gaps = await application.measure(async () => {
+    assert.match(await n1.type(`${UPDATE} ${VERSIONS}`), /Draining the node.*n1 is up to date/s);
+  });
+  reportGaps(t, gaps, 'upgrade');
+  assert.match(await m1.type(NODE), / Ready .* v1\.34\..*containerd:\/\/2\./);
+  assert.ok((await n1.type('sudo runc --version')).includes(runc));
+  assert.equal(await n1.type('apt-mark showhold'), 'kubeadm\nkubectl\nkubelet\n');
+  await m1.type('sudo keelson check --nodes n1');
+  assert.doesNotMatch(await eventually('health', () => m1.type('sudo keelson status --check'), WAIT), /setup update/);
+});
+
+test("a second update restarts nothing, and keeps the user's cordon", async () => {
+  await m1.type('kubectl cordon n1');
+  const before = await n1.type(STARTS);
+  assert.match(await n1.type(`${UPDATE} --package ${deb}`), /cordoned before/);
+  assert.equal(await n1.type(STARTS), before);
+});
+
+test('a master installs a package only while the others are up', async () => {
+  await m2.type('sudo rm /usr/lib/keelson/README.md');
+  await m3.type('sudo systemctl stop keelson-server');
+  const before = await m2.type(STARTS);
+  const refused = await m2.attempt(`${UPDATE} --package keelson.deb --timeout 1s`);
+  assert.match(refused.stderr, /the master m3, which is not ready/);
+  assert.equal(refused.code, 1);
+  assert.equal(await m2.type(STARTS), before);
+  await m3.type('sudo systemctl start --no-block keelson-server');
+  await new Reader(machines, '').follow('operating/upgrading.md#Update each machine', { names: { m1: 'm2' } });
+  await m2.type('test -e /usr/lib/keelson/README.md; test ! -e /usr/local/lib/keelson-update');
+  assert.notEqual(await m2.type(STARTS), before);
+});
+
+/** The worker gets the kubelet 1.33 and containerd 1.6 from the mirror, and has Debian's runc 1.1. */
+async function setUpOldCluster(): Promise<void> {
+  const old = await buildPackage(machines, '0.5.0');
+  await copyFile(clientAt('node/usr/sbin/runc'), join(machines.shared, 'runc'));
+  const prepare = `sudo tee ${CONTAINERD_DROP_IN}; sudo dpkg --install ${old}`;
+  await Promise.all(machines.all.map((machine) => machine.type(prepare, containerdDropIn(2))));
+  const [printed] = await Promise.all([
+    m1.type(inContainer('sudo keelson setup master', 'any')),
+    n1.type(`${UNINSTALL}; sudo cp /srv/runc /usr/sbin/`),
+    mirror.addContainerd('node', '2.3.9'),
+    mirror.addKubernetes('old-kubelet'),
+  ]);
+  const [master = '', worker] = (printed.match(/echo keelson.*/g) ?? []).map((line) => inContainer(line, 'any'));
+  await Promise.all([m2.type(master), m3.type(master), n1.type(`${worker} --install --mirror ${MIRROR}`)]);
+}
