@@ -13,6 +13,8 @@ import { benchFork, FORK_HELP } from './fork/main.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
 import { growthTable } from './growth/table.ts';
 import { benchHeadline, HEADLINE_HELP } from './headline/main.ts';
+import { benchMasterLoss, MASTER_LOSS_HELP } from './installed/master-loss.ts';
+import { benchSecrets, SECRETS_HELP } from './installed/secrets.ts';
 import { benchKube, KUBE_HELP } from './kube/main.ts';
 import { benchLatency, LATENCY_HELP } from './latency/main.ts';
 import { measureLoads } from './loads.ts';
@@ -103,6 +105,8 @@ const COMMANDS = new Map([
   ['headline', { help: HEADLINE_HELP, run: benchHeadline }],
   ['kube', { help: KUBE_HELP, run: benchKube }],
   ['latency', { help: LATENCY_HELP, run: benchLatency }],
+  ['master-loss', { help: MASTER_LOSS_HELP, run: benchMasterLoss }],
+  ['secrets', { help: SECRETS_HELP, run: benchSecrets }],
   ['request-cost', { help: REQUEST_COST_HELP, run: benchRequestCost }],
 ]);
 

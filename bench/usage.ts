@@ -33,7 +33,8 @@ export function childrenOf(pid: number): readonly number[] {
   }
 }
 
-const withDescendants = (pid: number): readonly number[] => [pid, ...childrenOf(pid).flatMap(withDescendants)];
+/** Returns a process and its running descendants, parents first. */
+export const withDescendants = (pid: number): readonly number[] => [pid, ...childrenOf(pid).flatMap(withDescendants)];
 
 function one(pid: number): Usage {
   try {

@@ -1,22 +1,29 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { ApiConnection, type Method } from '../kube/api-connection.ts';
+import { ApiConnection, type ApiTarget, type Method } from '../kube/api-connection.ts';
 import { type Codec, JSON_CODEC } from '../kube/codecs.ts';
 
 export const ADMIN_TOKEN = 'a-token-of-the-benchmark';
 export const nodeName = (index: number): string => `node-${index}`;
 export const tokenOf = (node: string): string => `the-token-of-${node}`;
 
+export type ClientOptions = Partial<Pick<ApiTarget, 'token' | 'cert' | 'key' | 'handshakeTimeoutMs'>>;
+
 /** One connection to whichever master accepts it, as a client behind a load balancer has. */
 export class Client {
+  /** The number of connections that it has tried to open. */
+  dials = 0;
   readonly #ports: readonly number[];
-  readonly #token: string;
+  readonly #options: ClientOptions;
   readonly #codec: Codec;
   #opening: Promise<ApiConnection | undefined> | undefined;
 
-  constructor(ports: readonly number[], { token = ADMIN_TOKEN, codec = JSON_CODEC } = {}) {
+  constructor(
+    ports: readonly number[],
+    { codec = JSON_CODEC, ...options }: ClientOptions & { readonly codec?: Codec } = {},
+  ) {
     this.#codec = codec;
     this.#ports = ports;
-    this.#token = token;
+    this.#options = options;
   }
 
   /** Returns the open connection, a new one, or undefined if no master listens. */
@@ -68,10 +75,12 @@ export class Client {
   async #open(): Promise<ApiConnection | undefined> {
     const { type } = this.#codec;
     for (const port of this.#ports) {
+      this.dials++;
       const connection = await ApiConnection.open({
         host: '127.0.0.1',
         port,
-        token: this.#token,
+        token: this.#options.cert === undefined ? ADMIN_TOKEN : '',
+        ...this.#options,
         accept: type,
         contentType: type,
       }).catch(() => undefined);

@@ -1,6 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { configMapsOfPod, secretsOfPod } from '../../apiserver/authz/node/references.ts';
 import { PROTOBUF_CODEC, readEvents } from '../kube/codecs.ts';
-import { Client, tokenOf } from './client.ts';
+import { Client, type ClientOptions, tokenOf } from './client.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 const RENEW_MS = 10_000;
@@ -11,8 +13,18 @@ const RESOURCES = { cpu: '32', memory: '256Gi', pods: '110' };
 
 interface ApiObject {
   readonly metadata: { name?: string; namespace?: string; resourceVersion?: string; deletionTimestamp?: string };
-  readonly spec?: { readonly containers?: readonly { readonly name: string; readonly image: string }[] };
+  readonly spec?: Partial<Pod['spec']>;
   readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
+}
+
+export interface KubeletOptions {
+  /** Default: the node's token. */
+  readonly client?: ClientOptions;
+  /**
+   * Also watches the CSIDrivers, the RuntimeClasses, and its Pods' Secrets and ConfigMaps, and keeps the interval of its
+   * Lease when the connection breaks.
+   */
+  readonly isFaithful?: boolean;
 }
 
 /**
@@ -20,7 +32,15 @@ interface ApiObject {
  * watches the node, its Pods and the Services, reports each Pod as ready, and removes deleted ones. It speaks protobuf.
  */
 export class Kubelet {
+  /** Whether the node controller has marked the node as not ready. */
+  wasUnready = false;
+  /** The number of its lists. A watch that resumes needs none. */
+  lists = 0;
   readonly #name: string;
+  readonly #isFaithful: boolean;
+  readonly #followed = new Set<string>();
+  #renewedMs = performance.now();
+  #longestGapMs = 0;
   readonly #client: Client;
   readonly #watching = new Set<string>();
   /** Whether the lease has been renewed on the current connection. */
@@ -28,14 +48,38 @@ export class Kubelet {
   #lease: ApiObject | undefined;
   #onDisconnect = (): void => undefined;
 
-  constructor(name: string, ports: readonly number[]) {
+  constructor(
+    name: string,
+    ports: readonly number[],
+    { client = { token: tokenOf(name) }, isFaithful = false }: KubeletOptions = {},
+  ) {
+    this.#isFaithful = isFaithful;
     this.#name = name;
-    this.#client = new Client(ports, { token: tokenOf(name), codec: PROTOBUF_CODEC });
+    this.#client = new Client(ports, { ...client, codec: PROTOBUF_CODEC });
   }
 
-  /** Whether all three watches are open and the lease is renewed. */
+  /** Whether all watches are open and the lease is renewed. */
   get isConnected(): boolean {
-    return this.#watching.size === 3 && this.#isRenewed;
+    return this.#watching.size === this.#followed.size && this.#isRenewed;
+  }
+
+  get watches(): number {
+    return this.#watching.size;
+  }
+
+  get dials(): number {
+    return this.#client.dials;
+  }
+
+  /** The longest time between two acknowledged renewals, or since the last. */
+  get longestGapMs(): number {
+    return Math.max(this.#longestGapMs, performance.now() - this.#renewedMs);
+  }
+
+  /** Starts a new measurement of `longestGapMs` and `wasUnready`. */
+  resetMeasures(): void {
+    this.wasUnready = false;
+    this.#longestGapMs = 0;
   }
 
   /** Registers the node, and then works until the thread ends. */
@@ -57,12 +101,17 @@ export class Kubelet {
     void this.#follow(`/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`, (pod) => void this.#syncPod(pod));
     void this.#follow(`/api/v1/nodes?fieldSelector=metadata.name%3D${name}`, (node) => void this.#syncNode(node));
     void this.#follow('/api/v1/services?fieldSelector=spec.clusterIP%21%3DNone');
+    if (!this.#isFaithful) return;
+    void this.#follow('/apis/storage.k8s.io/v1/csidrivers?limit=500');
+    void this.#follow('/apis/node.k8s.io/v1/runtimeclasses?limit=500');
   }
 
   async #keepLease(): Promise<void> {
     for (let delayMs = Math.random() * RENEW_MS; ; delayMs = RENEW_MS) {
       for (let failures = 0; !(await this.#renew()); failures++) await backOff(LEASE, failures);
       this.#isRenewed = true;
+      this.#longestGapMs = this.longestGapMs;
+      this.#renewedMs = performance.now();
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, delayMs);
         this.#onDisconnect = () => {
@@ -78,16 +127,22 @@ export class Kubelet {
     const lease = this.#lease ?? (await this.#client.read<ApiObject>(path));
     if (lease === undefined) return false;
     const renewTime = new Date().toISOString().replace('Z', '000Z');
-    const { status, bytes } = await this.#client.send('PUT', path, { ...lease, spec: { ...lease.spec, renewTime } });
+    const { status, bytes } = await this.#client.send('PUT', `${path}?timeout=10s`, {
+      ...lease,
+      spec: { ...lease.spec, renewTime },
+    });
     this.#lease = status === 200 ? (PROTOBUF_CODEC.decode(bytes) as ApiObject) : undefined;
     return status === 200;
   }
 
   /** Lists, then watches. A broken watch resumes at its last version, and lists again only if that has expired. */
   async #follow(path: string, onObject: (object: ApiObject) => void = () => undefined): Promise<void> {
+    if (this.#followed.has(path)) return;
+    this.#followed.add(path);
     let failures = 0;
     for (let version: string | undefined; ; await backOff(REFLECTOR, failures++)) {
       if (version === undefined) {
+        this.lists++;
         const list = await this.#client.read<ApiObject & { items: ApiObject[] }>(`${path}&resourceVersion=0`);
         for (const item of list?.items ?? []) onObject(item);
         version = list?.metadata.resourceVersion;
@@ -114,7 +169,7 @@ export class Kubelet {
     this.#watching.delete(path);
     if (connection.isClosed && this.#isRenewed) {
       this.#isRenewed = false;
-      this.#onDisconnect();
+      if (!this.#isFaithful) this.#onDisconnect();
     }
     return status === 410 ? undefined : version;
   }
@@ -122,6 +177,7 @@ export class Kubelet {
   /** After a late heartbeat, the node controller marks the node and its Pods as not ready. Only a kubelet undoes that. */
   async #syncNode(node: ApiObject): Promise<void> {
     if (isReady(node)) return;
+    this.wasUnready = true;
     await this.#write('PUT', `/api/v1/nodes/${this.#name}/status`, {
       ...node,
       apiVersion: 'v1',
@@ -133,6 +189,7 @@ export class Kubelet {
   async #syncPod(pod: ApiObject): Promise<void> {
     const { namespace, name, deletionTimestamp } = pod.metadata;
     const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
+    for (const source of this.#isFaithful ? sourcesOf(pod) : []) void this.#follow(source);
     if (deletionTimestamp !== undefined) await this.#write('DELETE', `${path}?gracePeriodSeconds=0`);
     else if (!isReady(pod)) await this.#write('PUT', `${path}/status`, running(pod));
   }
@@ -149,6 +206,16 @@ export class Kubelet {
 /** Waits for one to two times a delay that doubles with each failure. */
 const backOff = ({ firstMs, longestMs }: typeof LEASE, failures: number): Promise<void> =>
   pause(Math.min(firstMs * 2 ** failures, longestMs) * (1 + Math.random()));
+
+/** Returns the paths that select each Secret and ConfigMap of a Pod by name. */
+function sourcesOf(pod: ApiObject): readonly string[] {
+  const pathOf = (plural: string, name: string): string =>
+    `/api/v1/namespaces/${pod.metadata.namespace}/${plural}?fieldSelector=metadata.name%3D${name}`;
+  return [
+    ...secretsOfPod(pod as Pod).map((name) => pathOf('secrets', name)),
+    ...configMapsOfPod(pod as Pod).map((name) => pathOf('configmaps', name)),
+  ];
+}
 
 const isReady = ({ status }: ApiObject): boolean =>
   status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';

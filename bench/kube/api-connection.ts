@@ -25,6 +25,8 @@ export interface ApiTarget {
   /** A client certificate and its key, as PEM. */
   readonly cert?: string;
   readonly key?: string;
+  /** Default: the handshake has no deadline. */
+  readonly handshakeTimeoutMs?: number;
   /** Media types of responses and request bodies; default: JSON. */
   readonly accept?: string;
   readonly contentType?: string;
@@ -71,11 +73,13 @@ export class ApiConnection extends FrameConnection {
   static open(target: ApiTarget): Promise<ApiConnection> {
     return new Promise((resolve, reject) => {
       const { host, port, cert, key } = target;
-      const identity = cert === undefined ? { secureContext: WITHOUT_CERTIFICATE } : { cert, key, ...KEY_EXCHANGE };
+      const identity =
+        cert === undefined ? { secureContext: WITHOUT_CERTIFICATE } : { ca: [], cert, key, ...KEY_EXCHANGE };
       const socket = connect({ host, port, ...identity, ALPNProtocols: ['h2'], rejectUnauthorized: false });
       socket.once('error', reject);
+      socket.setTimeout(target.handshakeTimeoutMs ?? 0, () => socket.destroy(new Error('the handshake timed out')));
       socket.once('secureConnect', () => {
-        socket.off('error', reject);
+        socket.off('error', reject).setTimeout(0);
         if (socket.alpnProtocol === 'h2') resolve(new ApiConnection(socket, target));
         else reject(new Error('the server does not speak HTTP/2'));
       });

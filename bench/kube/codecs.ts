@@ -23,7 +23,7 @@ export const JSON_CODEC: Codec = {
   decode: (bytes) => JSON.parse(bytes.toString('utf8')),
 };
 
-/** Protobuf for the kinds that a kubelet uses. The items of other lists are reduced to their metadata. */
+/** Protobuf for the kinds that a kubelet uses. Other objects are decoded only as far as their metadata. */
 export const PROTOBUF_CODEC: Codec = {
   type: 'application/vnd.kubernetes.protobuf',
   encode: (object: KubeObject) => encodeEnvelope(object, schemaOf(object.kind)),
@@ -32,18 +32,23 @@ export const PROTOBUF_CODEC: Codec = {
 
 const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...{ Lease: lease, Node: node, Pod: pod, Service: service, Status: status },
+  NodeList: listKind(node, listMeta),
   PodList: listKind(pod, listMeta),
 };
-const ANY_LIST = listKind(shape('Any', '', { metadata: message(1, objectMeta, '') }), listMeta);
+const ANY = shape('Any', '', { metadata: message(1, objectMeta, '') });
+const ANY_LIST = listKind(ANY, listMeta);
 
 function schemaOf(kind = ''): Schema {
-  const schema = SCHEMAS[kind] ?? (kind.endsWith('List') ? ANY_LIST : undefined);
+  const schema = SCHEMAS[kind];
   if (schema === undefined) throw new Error(`the benchmark has no protobuf form of the kind "${kind}"`);
   return schema;
 }
 
 function decodeObject(bytes: Uint8Array): unknown {
-  const { object, ...type } = decodeEnvelope(bytes, (_, kind) => schemaOf(kind));
+  const { object, ...type } = decodeEnvelope(
+    bytes,
+    (_, kind) => SCHEMAS[kind] ?? (kind.endsWith('List') ? ANY_LIST : ANY),
+  );
   return { ...type, ...object };
 }
 
