@@ -2,6 +2,7 @@ import type { ApiServers, Identity } from '../../kube-client/access.ts';
 import { KubeClient, successOf } from '../../kube-client/client.ts';
 import { Connections } from '../../kube-client/connections.ts';
 import type { Read } from '../../kube-client/list.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { CHECK_LIMITS } from './limits.ts';
 
 /** The requests of a check. Errors of all: StatusError. */
@@ -32,7 +33,11 @@ export class CheckApi {
 
   /** Returns the beginning of a server's log. */
   async readLog(podPath: string, timeoutMs: number): Promise<string> {
-    const answer = await this.#client.send({ path: `${podPath}/log?container=server&limitBytes=256`, timeoutMs });
+    const path = `${podPath}/log?container=server&limitBytes=256`;
+    // The API server waits longer for a kubelet than the check does.
+    const answer = await this.#client.send({ path, timeoutMs }).catch(() => {
+      throw new StatusError(504, `no log has arrived within ${timeoutMs / 1000} s`);
+    });
     return (successOf(answer) as { readonly message?: string }).message ?? '';
   }
 

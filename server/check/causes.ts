@@ -173,7 +173,7 @@ const OF_CREATION: Signs = [[/failed calling webhook/, 'webhook'], FORBIDDEN, [/
 const OF_LOGS: Signs = [
   FORBIDDEN,
   [/x509:|tls:|certificate|Unauthorized|provide credentials|Forbidden/, 'kubelet-trust'],
-  [/dial tcp|timeout|no API server answers/, 'kubelet-port'],
+  [/dial tcp|timeout|no log has arrived/, 'kubelet-port'],
 ];
 
 /** Returns a cause with the error that shows it. */
@@ -187,9 +187,7 @@ const explain = (signs: Signs, error: string, otherwise: CauseKind): Cause =>
 
 /** Reports whether a Pod's error is about its own image. */
 export const isPullError = (error: string): boolean =>
-  /^(?:Failed: (?:Error: )?)?(?:ErrImage|ImagePull|InvalidImageName|RegistryUnavailable|Failed to pull image)/.test(
-    error,
-  );
+  /^(?:ErrImage|ImagePull|InvalidImageName|RegistryUnavailable)/.test(error);
 
 /** Explains why an image was not pulled. */
 export const explainPull = (error: string): Cause => explain(OF_PULL, error, 'registry-down');

@@ -44,7 +44,8 @@ export class Experiment {
   /** Errors: StatusError; the signal's reason. */
   async run(seen: Observations): Promise<void> {
     const { spec } = await this.#api.create<Service>(`${this.#path}/services`, SERVICE_MANIFEST);
-    await this.#poll(this.#patienceMs, () => this.#api.read(`${this.#path}/serviceaccounts/default`));
+    for (const needed of ['serviceaccounts/default', 'configmaps/kube-root-ca.crt'])
+      await this.#poll(this.#patienceMs, () => this.#api.read(`${this.#path}/${needed}`));
     const started = await Promise.all(
       seen.trials.filter(({ node }) => canRun(node)).map((trial) => this.#startServer(trial)),
     );

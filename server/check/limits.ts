@@ -31,4 +31,6 @@ export const CHECK_LIMITS = {
   setupTimeoutMs: 2 * 60_000,
   /** How long a setup repeats a failing check. The Pods of a lost node stay in their Services for less than this. */
   settleMs: 60_000,
+  /** A new node's routes take a moment, so a setup prints no earlier failure. */
+  quietMs: 10_000,
 } as const;

@@ -2,9 +2,10 @@ import type { Event } from '../../apiserver/api/core/event.ts';
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 
-/** The reasons of events that show neither a kubelet's progress nor the cause of its failure. */
+/** The reasons of events that show no progress of the kubelet, and are harmless or explained by the Pod's status. */
 const IGNORED_EVENTS = [
   'BackOff',
+  'Failed',
   'DNSConfigForming',
   'MissingClusterDNS',
   'FailedScheduling',

@@ -22,6 +22,7 @@ export async function checkNode(api: CheckApi, machine: Machine, say: Say): Prom
     if (!said.has(line)) say(`  ${line}`);
     said.add(line);
   };
+  const quietUntilMs = nodeHost.clock.nowMs() + CHECK_LIMITS.quietMs;
   const times = { timeoutMs: CHECK_LIMITS.settleMs, pauseMs: SETUP_LIMITS.pollMs };
   const hasPassed = await pollUntil(nodeHost.clock, times, async (isLast) => {
     const report = await attempt(api, machine, sayOnce);
@@ -29,7 +30,8 @@ export async function checkNode(api: CheckApi, machine: Machine, say: Say): Prom
     const failure = report.steps.find(({ result }) => result === 'failed');
     // The kubelet has repeated a pull already.
     if (failure !== undefined && failure.step !== 'pull' && !isLast) {
-      sayOnce(`waiting for the step ${failure.step} of the check: ${failure.failed[0]?.cause}`);
+      if (nodeHost.clock.nowMs() > quietUntilMs)
+        sayOnce(`waiting for the step ${failure.step} of the check: ${failure.failed[0]?.cause}`);
       return undefined;
     }
     const notes = report.notes.map((note) => `note: ${note}`);

@@ -71,6 +71,26 @@ const MESSAGES: readonly (readonly ['nodes' | 'create' | 'pull' | 'start' | 'log
     `${NETWORK} type="bridge" failed (add): failed to set bridge addr: "cni0" already has an IP address different from 10.244.250.1/24`,
     'stale-bridge',
   ],
+  ['pull', `${PULL} docker.io/library/busybox:1.37: not found`, 'image-missing'],
+  [
+    'start',
+    `${NETWORK} type="flannel" failed (add): failed to find plugin "host-local" in path [/opt/cni/bin]`,
+    'cni-program',
+  ],
+  ['start', `${SANDBOX} failed to setup network for sandbox: cni plugin not initialized`, 'cni-config'],
+  [
+    'start',
+    `${SANDBOX} connection error: desc = "transport: Error while dialing: dial unix /run/containerd/containerd.sock: connect: no such file or directory"`,
+    'runtime-down',
+  ],
+  ['nodes', 'container runtime is down', 'runtime-down'],
+  ['nodes', 'container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady', 'cni-config'],
+  [
+    'create',
+    'Internal error occurred: failed calling webhook "gone.policy.example": service "gone" not found',
+    'webhook',
+  ],
+  ['logs', 'no log has arrived within 5 s', 'kubelet-port'],
   ['logs', 'dial tcp 10.0.0.11:10250: connect: connection refused', 'kubelet-port'],
 ];
 
