@@ -1,9 +1,14 @@
 import type { Socket } from 'node:net';
-import { type DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { type DetailedPeerCertificate, type PeerCertificate, TLSSocket } from 'node:tls';
 import { hasPlainSubject } from '../../pki/subject.ts';
 import type { Credentials } from '../authn/authenticator.ts';
 
+/** The fields of a certificate by which it can be revoked. */
+export type CertificateFields = Pick<PeerCertificate, 'subject' | 'serialNumber' | 'valid_from' | 'valid_to'>;
+
 export interface ClientIdentity {
+  /** Those of a good certificate, because parsing it again would add a fifth to the cost of a handshake. */
+  readonly fields?: CertificateFields;
   readonly certificate: Credentials['clientCertificate'];
   /** Whether the client presented an expired certificate, or one that the client CA did not sign. */
   readonly bad: boolean;
@@ -60,7 +65,9 @@ function identify(socket: Socket): Shown {
     return { ...BAD, chain, fault: faultOf(commonName, String(socket.authorizationError)) };
   }
   if (!hasPlainSubject(certificate.raw)) return { ...BAD, fault: faultOf(commonName, 'MALFORMED_SUBJECT') };
+  const { subject: names, serialNumber, valid_from, valid_to } = certificate as PeerCertificate;
   return {
+    fields: { subject: names, serialNumber, valid_from, valid_to },
     bad: false,
     chain,
     certificate: {

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
-import { clientIdentity, markRevoked } from './client-certificate.ts';
+import { type CertificateFields, clientIdentity, markRevoked } from './client-certificate.ts';
 
 /** Decides whether client certificates are revoked. */
 export interface CertificateGuard {
   /** Called for each connection with a verified certificate. Returns a function that reports whether it is revoked. */
-  admit(der: Uint8Array): () => boolean;
+  admit(fields: CertificateFields): () => boolean;
 }
 
 /** The connections that have a client certificate. */
@@ -18,9 +18,9 @@ export class GuardedSockets {
 
   /** Called before the first request. A revoked certificate then gets 401, as an expired one does. */
   add(socket: Socket): void {
-    const { certificate } = clientIdentity(socket);
-    if (certificate === undefined) return;
-    const isRevoked = this.#guard.admit(certificate.raw);
+    const { certificate, fields } = clientIdentity(socket);
+    if (certificate === undefined || fields === undefined) return;
+    const isRevoked = this.#guard.admit(fields);
     if (isRevoked()) markRevoked(socket, certificate.commonName);
     else
       this.#open.set(

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isPrimary, type WorkerSlot } from '../../../apiserver/composition/worker.ts';
+import type { CertificateFields } from '../../../apiserver/http/client-certificate.ts';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
@@ -14,6 +15,7 @@ import { MASTER_LIMITS } from '../state/limits.ts';
 import {
   type ClientCertificate,
   describeCertificate,
+  describeFields,
   idOf,
   indexRevocations,
   missingFrom,
@@ -60,8 +62,8 @@ export class MasterGuard implements CertificateGuard {
     this.#covers = indexRevocations(this.#revocations);
   }
 
-  admit(der: Uint8Array): () => boolean {
-    const certificate = describeCertificate(new X509Certificate(der));
+  admit(fields: CertificateFields): () => boolean {
+    const certificate = describeFields(fields);
     this.#note(certificate);
     return () => this.#covers(certificate);
   }

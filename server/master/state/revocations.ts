@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import type { CertificateFields } from '../../../apiserver/http/client-certificate.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { BACKDATE_MS } from '../../../pki/certificate.ts';
@@ -43,15 +44,18 @@ export const serialOf = (text: string): string =>
 
 /** Returns the facts of a certificate. As in authentication, the last common name is the user. */
 export function describeCertificate(certificate: X509Certificate): ClientCertificate {
-  const subject = (certificate.toLegacyObject().subject ?? {}) as Readonly<
-    Record<string, string | string[] | undefined>
-  >;
+  return describeFields(certificate.toLegacyObject());
+}
+
+/** The same for a certificate that a handshake has parsed. */
+export function describeFields(certificate: CertificateFields): ClientCertificate {
+  const subject = (certificate.subject ?? {}) as Readonly<Record<string, string | string[] | undefined>>;
   return {
     serial: serialOf(certificate.serialNumber),
     user: [subject['CN'] ?? []].flat().at(-1) ?? '',
     groups: [subject['O'] ?? []].flat(),
-    issuedMs: Date.parse(certificate.validFrom) + BACKDATE_MS,
-    expiresMs: Date.parse(certificate.validTo),
+    issuedMs: Date.parse(certificate.valid_from) + BACKDATE_MS,
+    expiresMs: Date.parse(certificate.valid_to),
   };
 }
 
