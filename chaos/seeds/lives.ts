@@ -49,11 +49,12 @@ export const KEPT_LIVES: readonly KeptLife[] = [
 ];
 
 /** Returns the lines that say how to replay a failed life, and how to keep it. */
-export function adviseOnLife({ seed, script, procedures = drawProcedures(seed) }: Plan): string {
-  if (script !== undefined) return `  replay: ${replayOf(seed, { plan: { profile: 'life', script } })}`;
+export function adviseOnLife({ seed, script, processes, procedures = drawProcedures(seed) }: Plan): string {
+  const life = { profile: 'life', ...(processes !== undefined && { processes }) } as const;
+  if (script !== undefined) return `  replay: ${replayOf(seed, { plan: { ...life, script } })}`;
   const names = procedures.map((name) => `'${name}'`).join(', ');
   return [
-    `  replay: ${replayOf(seed, { plan: { profile: 'life', procedures } })}`,
+    `  replay: ${replayOf(seed, { plan: { ...life, procedures } })}`,
     '  to keep it, add this to KEPT_LIVES in chaos/seeds/lives.ts:',
     `    { seed: ${seed}, steps: { procedures: [${names}] }, story: 'THE BUG', situation: /A LINE OF THE TRACE/ },`,
   ].join('\n');

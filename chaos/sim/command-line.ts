@@ -8,7 +8,7 @@ export interface Request {
   /** Real milliseconds after which no new seed is started. */
   readonly limitMs: number;
   readonly jobs: number;
-  readonly plan: Pick<PlanOptions, 'hours' | 'profile' | 'procedures' | 'script'>;
+  readonly plan: Pick<PlanOptions, 'hours' | 'profile' | 'procedures' | 'script' | 'processes'>;
   /** Whether to print the trace line by line. */
   readonly isTraced: boolean;
   readonly isJson: boolean;
@@ -22,6 +22,7 @@ export const USAGE = `usage: npm run sim -- --seed N | --seeds A..B | --minutes 
   --profile NAME     run only this profile (chaos/profiles): ${PROFILE_NAMES.join(', ')}
   --procedures A,B   the procedures of each life, instead of drawn ones (chaos/life)
   --script NAME      the fixed steps of each life, instead of procedures (chaos/sim/life/scripts.ts)
+  --processes N      the API-server processes of each master of a life
   --jobs N           number of processes; does not affect the findings or their order
   --until-failure    stop at the first seed that fails
   --trace            print the trace of one seed
@@ -36,6 +37,7 @@ export function requestOf(args: readonly string[]): Request | undefined {
   const profile = name === undefined ? undefined : profileNamed(name);
   const procedures = argumentOf(args, '--procedures')?.split(',');
   const script = argumentOf(args, '--script');
+  const processes = numberOf(args, '--processes');
   const jobs = numberOf(args, '--jobs') ?? 1;
   if (name !== undefined && profile === undefined) return undefined;
   if (seeds === undefined || !Number.isInteger(jobs) || jobs < 1 || (hours !== undefined && !(hours > 0)))
@@ -48,6 +50,7 @@ export function requestOf(args: readonly string[]): Request | undefined {
       ...(profile !== undefined && { profile }),
       ...(procedures && { procedures }),
       ...(script !== undefined && { script }),
+      ...(processes !== undefined && { processes }),
     },
     isTraced: args.includes('--trace'),
     isJson: args.includes('--json'),

@@ -5,7 +5,7 @@ import { FAULT_GROUPS, type Plan, type PlanOptions } from './plan.ts';
 
 /** Draws a seed's plan. Most plans are purely random; some follow a profile. */
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
-  const { hours, members, durationMs, faults, procedures, script } = options;
+  const { hours, members, durationMs, faults, procedures, script, processes } = options;
   const profile = options.profile ?? (hours === undefined ? profileOf(seed) : 'mixed');
   return {
     ...drawnPlan(seed, hours),
@@ -15,6 +15,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     ...(faults !== undefined && { faults }),
     ...(procedures !== undefined && { procedures }),
     ...(script !== undefined && { script }),
+    ...(processes !== undefined && { processes }),
     profile,
   };
 }

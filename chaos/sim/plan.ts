@@ -10,6 +10,8 @@ export interface Plan {
   readonly procedures?: readonly string[];
   /** The name of the script that a life plays instead of procedures. */
   readonly script?: string;
+  /** The API-server processes of each master of a life. Default: 1. */
+  readonly processes?: number;
   readonly seed: number;
   /** The situation that the run aims at, in addition to random faults. */
   readonly profile: ProfileName;
@@ -73,4 +75,5 @@ export interface PlanOptions {
   readonly hours?: number;
   readonly procedures?: readonly string[];
   readonly script?: string;
+  readonly processes?: number;
 }

@@ -1,6 +1,7 @@
 /** The real API server of a simulated master. Requests enter at its handler chain. */
 
 import { buildServerCore, type ServerCore } from '../../../apiserver/composition/server-core.ts';
+import type { WorkerRole } from '../../../apiserver/composition/worker.ts';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
 import { encryptionOf } from '../../../apiserver/store/encryption/encryption.ts';
 import { identity, type ValueTransformer } from '../../../apiserver/store/encryption/transformer.ts';
@@ -16,6 +17,7 @@ import { followEncryption } from '../../../server/apiserver/encryption.ts';
 import { plainOptions } from '../../../server/apiserver/run.ts';
 import { Components } from '../../../server/components.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
+import type { SharedEnforcement } from '../../../server/master/revocation/guard.ts';
 import type { ApiServerChild, ApiServerParent, ServerReport } from '../../../server/master/run/runtime.ts';
 import { type ServingProcess, type StartedServer, serveAssignment } from '../../../server/master/run/serve-api.ts';
 import { ENCRYPTION_FILE } from '../../../server/master/settings/convert.ts';
@@ -48,17 +50,34 @@ export interface ApiObserver {
   onStopping(): void;
 }
 
-interface Supervised {
+export interface Supervised {
   readonly parent: ApiServerParent;
   readonly member: Member;
   readonly logger: Logger;
   readonly observer: ApiObserver;
 }
 
+/** What one of several processes gets from their dispatcher. */
+export interface SimLink extends WorkerRole, SharedEnforcement {
+  readonly listen: Site['listen'];
+}
+
+interface Child extends Supervised {
+  readonly components: Components;
+  readonly link?: SimLink | undefined;
+}
+
+/** What the master's child runs. */
+export type ChildProgram = (placed: Placed, child: Child) => unknown;
+
 const [LOAD_MS, RESTART_MS] = [600, 2000];
 
 /** Implements `PreloadedApiServer.supervise`. */
-export function superviseApiServer(master: Placed, supervised: Supervised): ApiServerChild {
+export function superviseApiServer(
+  master: Placed,
+  supervised: Supervised,
+  program: ChildProgram = runChild,
+): ApiServerChild {
   const { clock } = master.process;
   let child: { readonly process: Process; readonly components: Components } | undefined;
   let cancelRestart = (): void => undefined;
@@ -74,7 +93,7 @@ export function superviseApiServer(master: Placed, supervised: Supervised): ApiS
       cancelRestart = clock.after(RESTART_MS, start);
       clock.after(0, () => supervised.parent.onExit({ how: 'SIGKILL', againMs: RESTART_MS }));
     });
-    void runChild({ ...master, process: own.process }, { ...supervised, components: own.components });
+    void program({ ...master, process: own.process }, { ...supervised, components: own.components });
   };
   const stop = async (graceMs: number): Promise<void> => {
     const own = child;
@@ -87,9 +106,10 @@ export function superviseApiServer(master: Placed, supervised: Supervised): ApiS
   return { start, stop, kill: () => child?.process.kill() };
 }
 
-async function runChild(
+/** Runs the program of an API-server process. */
+export async function runChild(
   placed: Placed,
-  { parent, member, logger, observer, components }: Supervised & { readonly components: Components },
+  { parent, member, logger, observer, components, link }: Child,
 ): Promise<void> {
   const { process, site } = placed;
   const host = createHost(placed);
@@ -108,8 +128,8 @@ async function runChild(
     if (observer.isUnusable(Settings.fromJSON(assignment.settings)))
       throw new UsageError('a setting is unusable on this machine');
     const start: ServingProcess['start'] = async (...args) =>
-      startCore(placed, { host, kv, logger, observer }, ...args);
-    await serveAssignment(assignment, { host, kv, logger, components, report, start });
+      startCore(placed, { host, kv, logger, observer, link }, ...args);
+    await serveAssignment(assignment, { host, kv, logger, components, report, start, enforcement: link });
   } catch (error) {
     if (!process.isOver) logger.error({ err: error }, 'the API server cannot start');
     report({ type: 'failed', ...causeOf(error) });
@@ -118,7 +138,13 @@ async function runChild(
 
 function startCore(
   placed: Placed,
-  { host, kv, logger, observer }: Pick<ServingProcess, 'host' | 'kv' | 'logger'> & Pick<Supervised, 'observer'>,
+  {
+    host,
+    kv,
+    logger,
+    observer,
+    link,
+  }: Pick<ServingProcess, 'host' | 'kv' | 'logger'> & Pick<Child, 'observer' | 'link'>,
   ...[settings, options]: Parameters<ServingProcess['start']>
 ): StartedServer {
   const { site, process, address } = placed;
@@ -134,6 +160,7 @@ function startCore(
     ...plainOptions(settings, { ...options, clock, storeClock: clock, random: host.random }),
     ...{ kv, ...encryption?.options, logger: { ...logger, info: () => undefined }, identity: address },
     ...{ clientCaPem: ca, rootCaPem: ca, serviceAccounts: serviceAccounts() },
+    worker: link,
   });
   const identify = createIdentifier(site, ca, options.guard);
   const respond: Listener['respond'] = async (access, { method = 'GET', body, ...call }) => {
@@ -155,7 +182,7 @@ function startCore(
     const reply = await (options.ownRoutes?.(request, undefined) ?? core.handle(request));
     return { status: reply.status, text: await textOf(reply) };
   };
-  const unlisten = site.listen(`${address}:${settings.port}`, {
+  const unlisten = (link ?? site).listen(`${address}:${settings.port}`, {
     process,
     tls: () => ({ cert: pki('apiserver.crt'), ca }),
     respond,
@@ -199,7 +226,10 @@ function createIdentifier({ verifier }: Site, ca: string, guard: CertificateGuar
     if (cert === undefined || leaf === undefined) return { clientCertificate: undefined, badCertificate: false };
     const rejected = { clientCertificate: undefined, badCertificate: true };
     if (verifier.findFault(cert, ca) !== undefined) return rejected;
-    const client = admitted.get(cert) ?? { ...describeCertificate(leaf), isRevoked: guard.admit(leaf.raw) };
+    const client = admitted.get(cert) ?? {
+      ...describeCertificate(leaf),
+      isRevoked: guard.admit(leaf.toLegacyObject()),
+    };
     admitted.set(cert, client);
     const clientCertificate = { commonName: client.user, organizations: client.groups, raw: leaf.raw };
     return client.isRevoked() ? rejected : { clientCertificate, badCertificate: false };

@@ -128,7 +128,9 @@ export class SimBox implements Box {
   get #settings(): Settings {
     const own = { name: this.name, 'advertise-address': this.address, 'data-dir': ROOT };
     const archive = this.archiveUrl && { 'backup-url': this.archiveUrl, 'backup-key-file': KEY_FILE };
-    return Settings.of('master', { ...FLAGS, ...archive, ...own, ...this.flags }).on(this.volume.files);
+    const { processes } = this.#site.world.plan;
+    const workers = processes !== undefined && { 'apiserver-workers': String(processes) };
+    return Settings.of('master', { ...FLAGS, ...workers, ...archive, ...own, ...this.flags }).on(this.volume.files);
   }
 
   async #supervise(system: Process): Promise<void> {

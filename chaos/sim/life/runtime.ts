@@ -20,6 +20,7 @@ import type { MasterRuntime } from '../../../server/master/run/runtime.ts';
 import { openMember } from '../../../server/member/open.ts';
 import type { Logger } from '../../../server/process/log.ts';
 import { type ApiObserver, superviseApiServer } from './api-server.ts';
+import { superviseDispatcher } from './dispatcher.ts';
 import { followPki, type Placed } from './host.ts';
 import { connectLocally } from './store-client.ts';
 import type { TlsSide } from './tls.ts';
@@ -50,9 +51,14 @@ export function createRuntime(
       ({ member } = running);
       return running;
     },
-    preloadApiServer: () => ({
+    preloadApiServer: (workers) => ({
       discard: () => undefined,
-      supervise: (parent) => superviseApiServer(placed, { parent, logger, observer, member: member as Member }),
+      supervise: (parent) => {
+        const supervised = { parent, logger, observer, member: member as Member };
+        return workers === '1'
+          ? superviseApiServer(placed, supervised)
+          : superviseDispatcher(placed, supervised, Number(workers));
+      },
     }),
     runDrill: async ({ settings, goal }) => {
       const archive = host.openArchive(requiredArchive(Settings.fromJSON(settings).on(host.files))).withFirstKey();
