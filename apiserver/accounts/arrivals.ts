@@ -6,7 +6,7 @@ import { ARRIVAL_LIMITS, SCHEDULER_LIMITS } from './limits.ts';
 /**
  * Orders the work for new connections. When thousands of kubelets arrive at once, each is a user who has used nothing,
  * so equal shares would begin all their work and finish none. Instead, handshakes wait for the input of earlier
- * connections, and the nodes' lists and watches begin in one queue, which every heartbeat passes.
+ * connections, and the nodes' lists and watches begin in one queue, which heartbeats pass.
  */
 export class Arrivals {
   readonly #clock: Pick<Clock, 'nowMs'>;
@@ -17,6 +17,8 @@ export class Arrivals {
 
   constructor(clock: Pick<Clock, 'nowMs'>) {
     this.#clock = clock;
+    this.#smallInput.isCommon = true;
+    this.#lists.isCommon = true;
   }
 
   /** Whether so many connections wait for their first request that no further handshake should begin. */

@@ -29,6 +29,8 @@ export class Flow {
   readonly time = new RecentTime();
   /** The long slices of its owner, in all of the owner's flows. */
   readonly longTime: RecentTime;
+  /** Whether many users wait in it. Its time then exceeds that of any one user, so it has a minimum of the slices. */
+  isCommon = false;
   /** Requests in flight. */
   active = 0;
   /** The time that it has used without a time slice, and since when. */

@@ -36,6 +36,8 @@ export const SCHEDULER_LIMITS = {
   /** The cost of a write to a socket, which happens after its caller has returned. */
   writeMs: 0.003,
   writtenBytesPerMs: 500_000,
+  /** A queue that many users have in common gets a slice after at most so many others. */
+  maxPassingSlices: 8,
   /** Connections without a user share two queues: one for input up to this size, and one for the rest. */
   smallInputBytes: 4 * KIB,
 } as const;

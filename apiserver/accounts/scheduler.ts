@@ -52,6 +52,8 @@ export class Scheduler {
   #isLent = false;
   /** The jobs of the slice in progress. Several form a batch. */
   #running: readonly ChargedJob[] = NONE;
+  /** The slices since the last one of a common flow. */
+  #passingSlices = 0;
   #startedMs = 0;
   #sampledMs = Number.NEGATIVE_INFINITY;
   #cpuMs = 0;
@@ -180,16 +182,21 @@ export class Scheduler {
   };
 
   #choose(nowMs: number): Flow | undefined {
-    let lightest: Flow | undefined;
-    for (const flow of this.#waiting)
-      if ((lightest === undefined || flow.time.rank < lightest.time.rank) && !this.#mustPause(flow, nowMs))
-        lightest = flow;
-    return lightest;
+    const isCommonDue = this.#passingSlices >= SCHEDULER_LIMITS.maxPassingSlices;
+    let best: Flow | undefined;
+    for (const flow of this.#waiting) {
+      const isBetter =
+        best === undefined ||
+        (isCommonDue && flow.isCommon !== best.isCommon ? flow.isCommon : flow.time.rank < best.time.rank);
+      if (isBetter && !this.#mustPause(flow, nowMs)) best = flow;
+    }
+    return best;
   }
 
   #begin(flow: Flow, nowMs: number): void {
     this.#running = flow.startNext();
     if (!flow.isWaiting) this.#waiting.splice(this.#waiting.indexOf(flow), 1);
+    this.#passingSlices = flow.isCommon ? 0 : this.#passingSlices + 1;
     this.#lastFlow = flow;
     this.#isLent = this.running?.flow !== flow;
     this.#startedMs = nowMs;

@@ -271,7 +271,7 @@ for (const [long, small] of [
     }
   });
 
-it('nodes that arrive at once renew their Leases first, and each list ends before the next begins', async () => {
+it('nodes that arrive at once renew their Leases first, and their lists still advance in order', async () => {
   const thread = new Thread();
   const arrivals = new Arrivals(thread.clock);
   const slices: string[] = [];
@@ -281,11 +281,15 @@ it('nodes that arrive at once renew their Leases first, and each list ends befor
     for (const flow of [first, job.flow]) {
       await thread.scheduler.wait(job, flow);
       thread.work(verb === 'list' ? 1 : 0.25);
-      // The shared queue has used no time yet when the first list waits in it.
-      if (node > 1) slices.push(verb === 'list' ? `list ${node}` : verb);
+      slices.push(verb === 'list' ? `list ${node}` : verb);
     }
   };
   arrivals.noteBurst();
   await thread.run(Promise.all(times(200, (node) => [serve('list', node), serve('update', node)]).flat()));
-  assert.deepEqual(slices, [...times(396, () => 'update'), ...times(396, (i) => `list ${2 + (i >> 1)}`)]);
+  const early = slices.slice(0, slices.lastIndexOf('update')).filter((slice) => slice !== 'update');
+  assert.ok(early.length >= 40 && early.length <= 60, `${early.length} slices of lists beside 400 of Leases`);
+  assert.deepEqual(
+    slices.slice(-200),
+    times(200, (i) => `list ${100 + (i >> 1)}`),
+  );
 });
