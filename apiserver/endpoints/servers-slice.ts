@@ -28,7 +28,8 @@ interface SliceParts {
 /** The EndpointSlice that lists the API servers, read once for all balancers. */
 export class ServersSlice {
   readonly #parts: SliceParts;
-  #slice: object | undefined;
+  /** Empty while there is none, as on loopback addresses, so that balancers do not ask for it themselves. */
+  #slice: object = {};
   #readMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: SliceParts) {
@@ -36,7 +37,7 @@ export class ServersSlice {
   }
 
   /** Returns the last known ports and addresses, and refreshes them in the background. */
-  read(): object | undefined {
+  read(): object {
     const nowMs = this.#parts.clock.nowMs();
     if (nowMs - this.#readMs >= ANNOUNCE_LIMITS.sliceIntervalMs) {
       this.#readMs = nowMs;

@@ -26,8 +26,8 @@ test('the command that a failed life prints repeats it', async () => {
   assert.equal(await traceHealthyLife(request.first, request.plan), await traceHealthyLife(4));
 });
 
-test('masters with two API-server processes stay healthy through a change of settings and a revocation', async () => {
-  await traceHealthyLife(1, { processes: 2, procedures: ['settings', 'revoke'] });
+test('masters with two API-server processes replace them in a rollout', async () => {
+  await traceHealthyLife(1, { processes: 2, script: 'lost-file-in-rollout' });
 });
 
 for (const { seed, steps, story, situation } of KEPT_LIVES)

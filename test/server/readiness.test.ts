@@ -21,7 +21,7 @@ function balance(announcing: string, check: (host: string) => Verdict | Promise<
   const servers = new Servers(['https://a', 'https://b', 'https://c']);
   const closed = new Set<string>();
   const counts = { requests: 0, lines: 0 };
-  const parts = { clock, stopping: new Cancellation(), slice: { read: () => undefined, allows: async () => false } };
+  const parts = { clock, stopping: new Cancellation(), slice: { read: () => ({}), allows: async () => false } };
   const announcers = new Map([...announcing].map((host) => [host, new Announcer(async () => check(host), parts)]));
   const respond = async ({ host }: Backend, { signal, onLine }: HealthCall): Promise<Verdict> => {
     counts.requests++;

@@ -61,7 +61,7 @@ test('a stream announces changes, needs no seat, names servers only to who may r
   const until = (what: string, holds: () => unknown) =>
     eventually(what, () => holds() || undefined, { timeoutMs: 60_000 });
   const allHave = (status: number): boolean => streams.every(({ heard }) => heard.at(-1)?.status === status);
-  await until('the servers', () => allHave(200) && streams[0]?.heard.at(-1)?.slice);
+  await until('the servers', () => allHave(200) && JSON.stringify(streams[0]?.heard).includes('192.0.2.1'));
   store.down = true;
   await until('the failure', () => allHave(500));
   store.down = false;

@@ -204,7 +204,7 @@ export async function startApi(
       stopping: stopping.signal,
       indicators: new HealthIndicators(),
       scrapeIndicators: async () => '',
-      slice: { read: () => undefined, allows: async () => false },
+      slice: { read: () => ({}), allows: async () => false },
       live: [{ name: 'ping', check: async () => undefined }],
       ready: [{ name: 'store', check: async () => await kv.range(ONE_KEY).then(() => undefined) }],
     },
