@@ -45,7 +45,7 @@ export function createSecretLabelWriter(catalog: Catalog, registry: Registry): L
 
 /**
  * Looks up Secrets of kube-system only in the cache, because unauthenticated requests can trigger lookups and must not
- * load the store. Only a Secret that exists is read, and then stays in the cache.
+ * load the store. Only a Secret that exists is read, and the cache keeps one that is read again.
  */
 export function systemSecrets(catalog: Catalog, registry: Registry): (name: string) => Promise<Secret | undefined> {
   return async (name) => {

@@ -85,7 +85,7 @@ export class Evictor implements ValueHolder, LoadTarget {
     );
   }
 
-  /** Reports whether a new value is worth decoding. A cache of keys follows only the objects that have been read. */
+  /** Reports whether a new value is worth decoding. A cache of keys follows only the objects that it has kept. */
   wantsValue({ namespace, name }: Place): boolean {
     return this.#detail !== 'keys' || this.#cache.state().objects.get(objectPath(namespace, name)) instanceof Entry;
   }
@@ -138,10 +138,13 @@ export class Evictor implements ValueHolder, LoadTarget {
     return current instanceof Entry && current.summary === summary ? current : undefined;
   }
 
-  offer(summary: Summary, entry: Entry, { displaces }: LoadOptions): void {
+  /** Most objects are read once, by the kubelet that starts their Pod. Only a second read displaces other objects. */
+  offer(summary: Summary, entry: Entry, { isScan }: LoadOptions): void {
     const state = this.#cache.state();
     if (this.#isClosed || state.objects.get(summary.path) !== summary) return;
-    if (!(displaces ? this.#options.budget.free(entry.sizeBytes) : this.#freeElsewhere(entry.sizeBytes))) return;
+    const isPopular = !isScan && summary.requests > 1;
+    if (!isPopular && this.#detail === 'keys') return;
+    if (!(isPopular ? this.#options.budget.free(entry.sizeBytes) : this.#freeElsewhere(entry.sizeBytes))) return;
     entry.summary = summary;
     state.exchange(summary, entry.unshare());
     this.#add(entry);

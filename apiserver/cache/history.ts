@@ -39,6 +39,7 @@ export class HistoryBudget {
  */
 export class History {
   readonly #budget: HistoryBudget;
+  readonly #maxBytes: number;
   #events: CacheEvent[] = [];
   #times: number[] = [];
   /** Events before this index are already dropped. The arrays are compacted when those are an eighth of the rest. */
@@ -49,7 +50,8 @@ export class History {
   #isFull = false;
   #cancelSweep: (() => void) | undefined;
 
-  constructor(budget: HistoryBudget) {
+  constructor(budget: HistoryBudget, maxBytes: number = CACHE_LIMITS.maxHistoryBytes) {
+    this.#maxBytes = maxBytes;
     this.#budget = budget;
   }
 
@@ -107,10 +109,10 @@ export class History {
   }
 
   #trim(nowMs: number): void {
-    const { historyWindowMs, maxHistoryEvents, maxHistoryBytes, minHistoryEvents, minHistoryBytes } = CACHE_LIMITS;
+    const { historyWindowMs, maxHistoryEvents, minHistoryEvents, minHistoryBytes } = CACHE_LIMITS;
     for (;;) {
       const count = this.#events.length - this.#head;
-      const isFull = count > maxHistoryEvents || this.#sizeBytes > maxHistoryBytes;
+      const isFull = count > maxHistoryEvents || this.#sizeBytes > this.#maxBytes;
       const exceedsMinimum = count > minHistoryEvents || this.#sizeBytes > minHistoryBytes;
       if (!isFull && !(exceedsMinimum && (this.#times[this.#head] as number) < nowMs - historyWindowMs)) break;
       this.dropOldest({ isFull });

@@ -48,6 +48,7 @@ export class Loader implements SummarySource {
   }
 
   async load(summaries: readonly Summary[], options: LoadOptions): Promise<readonly Entry[]> {
+    if (!options.isScan) for (const summary of summaries) summary.requests++;
     const reads = await Promise.all(summaries.map((summary) => this.#target?.find(summary) ?? this.#share(summary)));
     const entryOf = (read: Entry | Read): Entry =>
       read instanceof Entry ? read : (read.entry ??= this.#decode(read, options));

@@ -7,8 +7,8 @@ import type { CachedObject } from './types.ts';
 
 export interface LoadOptions {
   readonly pacer?: Pacer | undefined;
-  /** Whether the objects may displace others in their cache. Those of a long list would only displace each other. */
-  readonly displaces: boolean;
+  /** Whether the objects are a part of a long list, in which they would only displace each other from their cache. */
+  readonly isScan: boolean;
 }
 
 /** The way from the summaries of one resource to their objects. */
@@ -41,6 +41,8 @@ export class Summary implements CachedObject {
   readonly storedRevision: number;
   /** The last revision at which the store is known to have the value; undefined while the value is current. */
   lastRevision: number | undefined;
+  /** How often a reader of few objects has asked for the value. */
+  requests = 0;
   /** A byte string, which has much less overhead than a Buffer. */
   readonly #text: string | undefined;
   readonly #fields: readonly string[] | undefined;

@@ -46,6 +46,7 @@ export interface WatchCacheOptions {
   readonly packing?: PackingLimits | undefined;
   readonly eviction: EvictionOptions;
   readonly histories: HistoryBudget;
+  readonly maxHistoryBytes: number;
   readonly clock: Clock;
   readonly random: Random;
   /** Called for failures of the feed and of subscribers. The cache keeps running. */
@@ -89,7 +90,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   constructor(options: WatchCacheOptions) {
     this.#options = options;
-    this.#history = new History(options.histories);
+    this.#history = new History(options.histories, options.maxHistoryBytes);
     this.#state = new CachedState(options.clock, options.packing);
     this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
     this.#missed = new MissedEvents({ ...options, history: this.#history, cache: this });

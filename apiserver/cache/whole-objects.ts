@@ -21,7 +21,7 @@ export function wholeBytes(object: CachedObject): Buffer {
 /** Returns one whole object. */
 export async function wholeObject(object: CachedObject): Promise<CachedObject> {
   if (!object.isSummary) return object;
-  const [whole] = await load([object], { displaces: true });
+  const [whole] = await load([object], { isScan: false });
   return whole as CachedObject;
 }
 
@@ -34,12 +34,12 @@ export async function wholeObjects(objects: readonly CachedObject[], pacer?: Pac
 
 /** Yields the objects in order. A batch is read only when the caller has finished the previous one. */
 export async function* wholeBatches(objects: readonly CachedObject[], pacer?: Pacer): AsyncGenerator<Batch> {
-  const displaces = fitsOneLoad(objects);
+  const isScan = !fitsOneLoad(objects);
   for (let start = 0; start < objects.length; ) {
     const isLoaded = objects[start]?.isSummary === true;
     const end = isLoaded ? endOfLoad(objects, start) : endOfWhole(objects, start);
     const batch = objects.slice(start, end);
-    yield { objects: isLoaded ? await load(batch, { pacer, displaces }) : batch, isLoaded };
+    yield { objects: isLoaded ? await load(batch, { pacer, isScan }) : batch, isLoaded };
     start = end;
   }
 }

@@ -22,7 +22,7 @@ import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import type { OtherStoreOf } from '../store/other-stores.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
-import { detailToOpen, provides } from './cache-detail.ts';
+import { detailToOpen, isSummarized, provides } from './cache-detail.ts';
 import type { Catalog } from './catalog.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { attributeOf } from './field-attribute.ts';
@@ -67,6 +67,7 @@ export class CachePool {
   readonly #onError: (what: string, error: unknown) => void;
   readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
   readonly #eviction: EvictionLimits;
+  readonly #processes: number;
   readonly #values: ValueBudget;
   /** The caches of each resource, the most detailed first. */
   readonly #pooled = new Map<string, readonly Pooled[]>();
@@ -100,6 +101,7 @@ export class CachePool {
     this.#packing = options.packing;
     this.#histories = new HistoryBudget(options.clock, options.limitBytes);
     const { eviction = CACHE_LIMITS, processes = 1, limitBytes = Number.POSITIVE_INFINITY } = options;
+    this.#processes = processes;
     this.#eviction = eviction;
     this.#values = new ValueBudget(
       Math.min(eviction.maxValuesBytes / processes, CACHE_LIMITS.valuesShare * limitBytes),
@@ -231,6 +233,11 @@ export class CachePool {
       packing: this.#packing,
       eviction: { detail, fields, minEvictedBytes, budget: this.#values, rules: storage.summary ?? {} },
       histories: this.#histories,
+      // Otherwise the history of users' data would retain what the cache has evicted.
+      maxHistoryBytes: Math.min(
+        CACHE_LIMITS.maxHistoryBytes,
+        CACHE_LIMITS.maxValuesBytes / (isSummarized(storage) ? this.#processes : 1),
+      ),
       indexed: (storage.indexedFields ?? []).map(textAttribute),
       source: {
         ...this.#sourceOf(storage),

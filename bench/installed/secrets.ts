@@ -4,7 +4,8 @@ import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
 import type { Machine } from '../../test/kit/masters.ts';
 import { nodeName, until } from '../envelope/client.ts';
 import { parseFlags, positives } from '../flags.ts';
-import { adminOf, kill, memoryMb, printHead, printRow, type Site, withSite } from './site.ts';
+import { ownUsageOf } from '../usage.ts';
+import { adminOf, kill, memoryMb, pidsOf, printHead, printRow, type Site, withSite } from './site.ts';
 
 const DEFAULTS = { secrets: 10_000, kilobytes: 100, processes: 4 };
 const SPACE = '/api/v1/namespaces/default';
@@ -29,30 +30,43 @@ all Secrets, one after the other. Finally the master is killed and started again
 export function benchSecrets(args: readonly string[]): Promise<number> {
   const { secrets, kilobytes, processes } = parseFlags(args.slice(1), positives(DEFAULTS)).values;
   const names = Array.from({ length: secrets }, (_, i) => `secret-${i}`);
-  return withSite({ masters: 1, processes, hasArchive: false }, async (site) => {
-    const [master] = site.machines;
-    printHead(args, ['step', 'seconds', 'memory afterwards, MB', 'peak, MB']);
-    await measure(master, 'empty', async () => undefined);
-    await measure(master, 'the Secrets are created', () => write(master, names, kilobytes));
-    await measure(master, 'kubelets watch each by name', () => mount(site, names));
-    await measure(master, `${processes} clients list all`, () => listAll(master, processes));
-    await measure(master, 'the master restarts, and the kubelets return', async () => {
-      await kill(master);
-      await master.start();
-      await untilWatching(site, secrets);
-    });
-    return 0;
-  });
+  return withSite(
+    { masters: 1, processes, hasArchive: false, flags: [`--request-timeout=${LIMIT_MS}ms`] },
+    async (site) => {
+      const [master] = site.machines;
+      printHead(args, ['step', 'seconds', 'CPU time, s', 'memory afterwards, MB', 'peak, MB']);
+      await measure(master, 'empty', async () => undefined);
+      await measure(master, 'the Secrets are created', () => write(master, names, kilobytes));
+      await measure(master, 'kubelets watch each by name', () => mount(site, names));
+      await measure(master, `${processes} clients list all`, () => listAll(master, processes));
+      await measure(master, 'the master restarts, and the kubelets return', async () => {
+        await kill(master);
+        await master.start();
+        await untilWatching(site, secrets);
+      });
+      return 0;
+    },
+  );
 }
 
 async function measure(master: Machine, step: string, work: () => Promise<void>): Promise<void> {
   const startMs = performance.now();
+  const before = new Map(pidsOf(master).map((pid) => [pid, cpuSecondsOf(pid)]));
   const samples: number[] = [];
   const timer = setInterval(() => samples.push(memoryMb(master)), SAMPLE_MS);
   await work().finally(() => clearInterval(timer));
   const lastMb = memoryMb(master);
-  printRow(step, Math.round((performance.now() - startMs) / 1_000), lastMb, Math.max(lastMb, ...samples));
+  const cpuSeconds = pidsOf(master).reduce((sum, pid) => sum + cpuSecondsOf(pid) - (before.get(pid) ?? 0), 0);
+  printRow(
+    step,
+    Math.round((performance.now() - startMs) / 1_000),
+    Math.round(cpuSeconds),
+    lastMb,
+    Math.max(lastMb, ...samples),
+  );
 }
+
+const cpuSecondsOf = (pid: number): number => ownUsageOf([pid]).cpuSeconds;
 
 async function write(master: Machine, names: readonly string[], kilobytes: number): Promise<void> {
   const admin = adminOf(master);

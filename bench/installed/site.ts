@@ -20,7 +20,12 @@ const SETTINGS = { ...SETUP_DEFAULTS, 'cluster-cidr': '100.64.0.0/10' };
 
 /** Runs masters with the settings of `keelson setup` on the loopback address, and removes them again. */
 export async function withSite<T>(
-  options: { readonly masters: number; readonly processes: number; readonly hasArchive: boolean },
+  options: {
+    readonly masters: number;
+    readonly processes: number;
+    readonly hasArchive: boolean;
+    readonly flags?: readonly string[];
+  },
   use: (site: Site) => Promise<T>,
 ): Promise<T> {
   const { path, remove } = await temporaryFolder();
@@ -28,6 +33,7 @@ export async function withSite<T>(
     `--apiserver-workers=${options.processes}`,
     '--shutdown-delay-duration=2s',
     '--bind-address=127.0.0.1',
+    ...(options.flags ?? []),
   ];
   const create = (name: string): Promise<Machine> =>
     Machine.onLoopback(join(path, name), { flags: [...flags, `--name=${name}`], env: PROCESS_SETTINGS });
