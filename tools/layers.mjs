@@ -80,6 +80,9 @@ const MAY_IMPORT = {
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
   'test/kit': ['base', 'io', 'proto', 'etcd-client', 'kube-client'],
   bench: [
+    'config',
+    'pki',
+    'server',
     ...[
       'base',
       'io',

@@ -1,12 +1,13 @@
 import { DistinctQueue } from '../../base/distinct-queue.ts';
 import type { GroupResource } from '../errors.ts';
+import type { SummaryRules } from '../scheme/summary-rules.ts';
 import { objectPath } from '../store/keys.ts';
 import type { CachedState } from './cached-state.ts';
 import { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { Loader, type LoadTarget } from './loader.ts';
 import type { Place, StoreSource } from './store-source.ts';
-import { type SummaryRules, staysWhole, summarize } from './summarize.ts';
+import { staysWhole, summarize } from './summarize.ts';
 import { type LoadOptions, Summary } from './summary.ts';
 import type { Attribute, CachedObject, CacheEvent, Detail } from './types.ts';
 import type { ValueBudget, ValueHolder } from './value-budget.ts';

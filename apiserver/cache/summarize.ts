@@ -1,17 +1,7 @@
 import { findProperty, propertiesOf, textAt } from '../scheme/json-bytes.ts';
+import type { SummaryRules } from '../scheme/summary-rules.ts';
 import { metadataStart } from '../store/served-bytes.ts';
 import type { CachedObject } from './types.ts';
-
-/** What controllers read of a kind, besides the metadata without annotations and managedFields. */
-export interface SummaryRules {
-  /** Top-level fields. */
-  readonly fields?: readonly string[];
-  /** Top-level maps of which only the keys are kept. */
-  readonly keysOf?: readonly string[];
-  readonly annotations?: readonly string[];
-  /** Selects the few objects that controllers read completely. `text` returns a top-level string. */
-  readonly isWhole?: (object: Pick<CachedObject, 'namespace' | 'name'>, text: (field: string) => string) => boolean;
-}
 
 /** Reports whether an object is its own summary. */
 export const staysWhole = (object: CachedObject, { isWhole }: SummaryRules): boolean =>

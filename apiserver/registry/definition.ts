@@ -1,4 +1,3 @@
-import type { SummaryRules } from '../cache/summarize.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Availability, Features } from '../scheme/features.ts';
@@ -6,6 +5,7 @@ import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
 import type { Schema } from '../scheme/schema.ts';
 import type { Steps } from '../scheme/steps.ts';
+import type { SummaryRules } from '../scheme/summary-rules.ts';
 import type { Wording } from '../scheme/value-rules.ts';
 import type { Column } from './column.ts';
 import type { Subresource } from './subresource.ts';

@@ -1,5 +1,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { Clock } from '../../../io/interfaces.ts';
+import { every } from '../../../io/timers.ts';
 import type { Received } from '../../../net/http-response.ts';
 import type { OnPiece } from '../../../net/websocket-pieces.ts';
 import { HANDLER_LIMITS } from '../limits.ts';
@@ -18,7 +20,7 @@ export interface Relay {
 
 /** Returns the reply that accepts a WebSocket and connects it to a relay. `server` is closed when either has ended. */
 export async function bridge(
-  { key, protocol }: { readonly key: string; readonly protocol: string | undefined },
+  { key, protocol, clock }: { readonly clock: Clock; readonly key: string; readonly protocol: string | undefined },
   start: () => Relay,
   server?: Duplex,
 ): Promise<Reply> {
@@ -41,9 +43,9 @@ export async function bridge(
       onPiece: (piece, position): void => {
         webSocket?.pause();
         const done = received.then(async (): Promise<void> => {
-          const probes = setInterval(probe, HANDLER_LIMITS.stalledInputMs).unref();
+          const stopProbes = every(clock, HANDLER_LIMITS.stalledInputMs, probe);
           await relay.receive(piece, position);
-          clearInterval(probes);
+          stopProbes();
           isStalled = false;
           if (received === done) webSocket?.resume();
         });

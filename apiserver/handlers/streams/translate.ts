@@ -28,7 +28,7 @@ export function translate(
 }
 
 async function command(call: ResourceCall, kubelet: Destination, query: URLSearchParams): Promise<Reply> {
-  const handshake = { key: keyOf(call), protocol: V5 };
+  const handshake = { key: keyOf(call), protocol: V5, clock: call.deps.clock };
   try {
     const { response, upgraded } = await dial(call, kubelet, [V5, V4]);
     if (upgraded === undefined)
@@ -52,7 +52,7 @@ async function forwardPorts(call: ResourceCall, kubelet: Destination, versions: 
     if (socket.writable) await new Promise((resolve) => socket.write(piece, resolve));
   };
   return bridge(
-    { key, protocol: version && `${SPDY}+${version}` },
+    { key, protocol: version && `${SPDY}+${version}`, clock: call.deps.clock },
     () => ({ receive, messages: chunksOf(upgraded) }),
     socket,
   );
