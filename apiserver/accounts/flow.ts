@@ -40,6 +40,8 @@ export class Flow {
   waitingBytes = 0;
   /** The number of jobs that wait in it. */
   waiting = 0;
+  /** Those among them that have had a slice. */
+  #begun = 0;
   readonly #lanes: { [lane in (typeof TURNS)[number]]: Waiters | undefined } = {
     costly: undefined,
     ordinary: undefined,
@@ -58,6 +60,11 @@ export class Flow {
     return this.waiting > 0;
   }
 
+  /** Reports whether it waits to continue a request, and has used so little that it may do so before all others. */
+  isFinishing(nowMs: number): boolean {
+    return this.#begun > 0 && this.active > 0 && this.time.at(nowMs) < SCHEDULER_LIMITS.finishingMs;
+  }
+
   charge(costMs: number, nowMs: number): void {
     this.time.add(this.#costFactor * costMs, nowMs);
   }
@@ -73,22 +80,29 @@ export class Flow {
     this.#costFactor = factor;
   }
 
-  /** Queues a job that has used `usedMs` so far. */
-  add(waiter: Waiter, usedMs: number): void {
+  add(waiter: Waiter): void {
     const { lane } = waiter.job;
-    const isCostly = usedMs >= SCHEDULER_LIMITS.costlyMs && lane !== 'shared';
+    const isCostly = waiter.usedMs >= SCHEDULER_LIMITS.costlyMs && lane !== 'shared';
     (this.#lanes[isCostly ? 'costly' : lane] ??= new Waiters()).add(waiter);
     this.waiting++;
+    if (waiter.usedMs > 0) this.#begun++;
   }
 
   /** Starts the next job, or a batch of jobs, and returns them. One must be waiting. */
   startNext(): readonly ChargedJob[] {
     const lane = this.#nextLane();
-    const jobs = [lane.start()];
+    const jobs = [this.#start(lane)];
     const mayBatch = lane !== this.#lanes.costly && jobs[0]?.joinsBatches;
-    while (mayBatch && jobs.length < this.#batchSize && lane.first?.job.joinsBatches) jobs.push(lane.start());
-    this.waiting -= jobs.length;
+    while (mayBatch && jobs.length < this.#batchSize && lane.first?.job.joinsBatches) jobs.push(this.#start(lane));
     return jobs;
+  }
+
+  #start(lane: Waiters): ChargedJob {
+    const { job, usedMs, resolve } = lane.shift();
+    this.waiting--;
+    if (usedMs > 0) this.#begun--;
+    resolve();
+    return job;
   }
 
   /** A costly job holds large decoded objects, so ordinary ones wait while a few of those are under way. */
@@ -125,6 +139,8 @@ export interface ChargedJob extends Job {
 
 interface Waiter {
   readonly job: ChargedJob;
+  /** The job's time so far. */
+  readonly usedMs: number;
   readonly resolve: () => void;
   next: Waiter | undefined;
 }
@@ -142,12 +158,11 @@ class Waiters {
     this.size++;
   }
 
-  /** Removes the first waiter, which must exist, and lets it continue. */
-  start(): ChargedJob {
-    const { job, resolve, next } = this.first as Waiter;
-    this.first = next;
+  /** Removes the first waiter, which must exist. */
+  shift(): Waiter {
+    const waiter = this.first as Waiter;
+    this.first = waiter.next;
     if (--this.size === 0) this.#last = undefined;
-    resolve();
-    return job;
+    return waiter;
   }
 }

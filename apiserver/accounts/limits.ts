@@ -12,6 +12,8 @@ export const SCHEDULER_LIMITS = {
   /** The time between two reads of the sockets. It grows up to the second value if other work is long. */
   roundMs: 10,
   longestRoundMs: 20,
+  /** A flow with less recent time continues its requests before other flows begin theirs. */
+  finishingMs: 20,
   /** A flow with this much recent time is heavy. It uses only a part of a round while lighter ones are being served. */
   heavyMs: 200,
   shortRoundShare: 1 / 5,

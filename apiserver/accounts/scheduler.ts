@@ -90,7 +90,7 @@ export class Scheduler {
         ? (this.#clock.nowMs() - this.#startedMs) / this.#running.length
         : 0;
       if (!flow.isWaiting) this.#waiting.push(flow);
-      flow.add({ job, resolve, next: undefined }, job.costMs + unchargedMs);
+      flow.add({ job, resolve, usedMs: job.costMs + unchargedMs, next: undefined });
       this.#wake();
     });
   }
@@ -185,6 +185,8 @@ export class Scheduler {
     const isCommonDue = this.#passingSlices >= SCHEDULER_LIMITS.maxPassingSlices;
     let best: Flow | undefined;
     for (const flow of this.#waiting) {
+      // One slice makes a flow heavier than all that have had none. It would hold its seat until they have had theirs.
+      if (flow.isFinishing(nowMs) && !this.#mustPause(flow, nowMs)) return flow;
       const isBetter =
         best === undefined ||
         (isCommonDue && flow.isCommon !== best.isCommon ? flow.isCommon : flow.time.rank < best.time.rank);

@@ -293,3 +293,14 @@ it('nodes that arrive at once renew their Leases first, and their lists still ad
     times(200, (i) => `list ${100 + (i >> 1)}`),
   );
 });
+
+it('the requests of many light users end about as fast as they begin', async () => {
+  for (const users of [100, 1_000]) {
+    const thread = new Thread();
+    const endsMs = await thread.run(
+      Promise.all(times(users, () => thread.serve(new Flow(), [1, 0.5, 0.5]).then(() => thread.busyMs))),
+    );
+    const lagMs = Math.max(...endsMs.map((endMs, i) => endMs - 2 * i));
+    assert.ok(lagMs <= 5 * SCHEDULER_LIMITS.roundMs, `${lagMs} ms with ${users} users`);
+  }
+});
