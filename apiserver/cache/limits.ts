@@ -13,6 +13,8 @@ export const CACHE_LIMITS = {
    */
   maxHistoryEvents: 100_000,
   maxHistoryBytes: 128 * 1024 * 1024,
+  /** A master's processes divide that size for Secrets, ConfigMaps and custom resources, but not below this. */
+  minDividedHistoryBytes: 32 * 1024 * 1024,
   /** The histories of all caches have this part of the server's memory limit, and at most this size. */
   historiesShare: 1 / 16,
   maxHistoriesBytes: 256 * 1024 * 1024,
@@ -67,7 +69,7 @@ export const CACHE_LIMITS = {
   models: 2_048,
   /** The caches of all processes together keep evictable objects in this part of the memory, and at most this size. */
   valuesShare: 1 / 16,
-  maxValuesBytes: 256 * 1024 * 1024,
+  maxValuesBytes: 128 * 1024 * 1024,
   /** A summary would save little on a smaller object. Each selectable field adds to that size. */
   minEvictedBytes: 512,
   summaryFieldBytes: 64,

@@ -234,9 +234,9 @@ export class CachePool {
       eviction: { detail, fields, minEvictedBytes, budget: this.#values, rules: storage.summary ?? {} },
       histories: this.#histories,
       // Otherwise the history of users' data would retain what the cache has evicted.
-      maxHistoryBytes: Math.min(
-        CACHE_LIMITS.maxHistoryBytes,
-        CACHE_LIMITS.maxValuesBytes / (isSummarized(storage) ? this.#processes : 1),
+      maxHistoryBytes: Math.max(
+        CACHE_LIMITS.minDividedHistoryBytes,
+        CACHE_LIMITS.maxHistoryBytes / (isSummarized(storage) ? this.#processes : 1),
       ),
       indexed: (storage.indexedFields ?? []).map(textAttribute),
       source: {
