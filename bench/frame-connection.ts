@@ -61,6 +61,11 @@ export abstract class FrameConnection implements FrameSink {
   /** The connection is gone. */
   protected abstract onClosed(): void;
 
+  /** The server serves no stream after this one. */
+  protected onGoAway(_lastStream: number): void {
+    this.#socket.destroy();
+  }
+
   /** Processes data from the socket without retaining it. */
   received(chunk: Buffer): void {
     this.#reader.push(chunk);
@@ -80,7 +85,7 @@ export abstract class FrameConnection implements FrameSink {
     else if (type === FrameType.HEADERS)
       this.onHeaderBlock(stream, flags, bytes, start + ((flags & Flag.PRIORITY) === 0 ? 0 : 5), end);
     else if (type === FrameType.RST_STREAM) this.onReset(stream);
-    else if (type === FrameType.GOAWAY) this.#socket.destroy();
+    else if (type === FrameType.GOAWAY) this.onGoAway(bytes.readUInt32BE(start));
     else if (type === FrameType.SETTINGS && (flags & Flag.ACK) === 0) this.frame(type, Flag.ACK, 0, NOTHING);
     else if (type === FrameType.PING && (flags & Flag.ACK) === 0)
       this.frame(type, Flag.ACK, 0, bytes.subarray(start, end));

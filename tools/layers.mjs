@@ -80,9 +80,9 @@ const MAY_IMPORT = {
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
   'test/kit': ['base', 'io', 'proto', 'etcd-client', 'kube-client'],
   bench: [
-    'config',
-    'pki',
-    'server',
+    'config', // for the settings of setup
+    'pki', // for the kubelets' certificates
+    'server', // for their balancers, of which one process runs a thousand
     ...[
       'base',
       'io',

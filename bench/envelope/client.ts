@@ -6,7 +6,7 @@ export const ADMIN_TOKEN = 'a-token-of-the-benchmark';
 export const nodeName = (index: number): string => `node-${index}`;
 export const tokenOf = (node: string): string => `the-token-of-${node}`;
 
-export type ClientOptions = Partial<Pick<ApiTarget, 'token' | 'cert' | 'key' | 'handshakeTimeoutMs'>>;
+export type ClientOptions = Partial<Pick<ApiTarget, 'token' | 'cert' | 'key' | 'drains' | 'handshakeTimeoutMs'>>;
 
 /** One connection to whichever master accepts it, as a client behind a load balancer has. */
 export class Client {
@@ -30,7 +30,7 @@ export class Client {
   async connection(): Promise<ApiConnection | undefined> {
     const opening = (this.#opening ??= this.#open());
     const connection = await opening;
-    if (connection !== undefined && !connection.isClosed) return connection;
+    if (connection !== undefined && !connection.isClosed && !connection.isDraining) return connection;
     if (this.#opening === opening) this.#opening = undefined;
     return connection === undefined ? undefined : this.connection();
   }

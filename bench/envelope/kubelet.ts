@@ -9,6 +9,8 @@ const RENEW_MS = 10_000;
 /** The delays after failures. Sources: client-go tools/cache NewReflector; component-helpers apimachinery/lease. */
 const REFLECTOR = { firstMs: 800, longestMs: 30_000 };
 const LEASE = { firstMs: 200, longestMs: 7_000 };
+/** The default of the kubelet's kubeAPIQPS. */
+const LISTS_PER_SECOND = 50;
 const RESOURCES = { cpu: '32', memory: '256Gi', pods: '110' };
 
 interface ApiObject {
@@ -21,8 +23,8 @@ export interface KubeletOptions {
   /** Default: the node's token. */
   readonly client?: ClientOptions;
   /**
-   * Also watches the CSIDrivers, the RuntimeClasses, and its Pods' Secrets and ConfigMaps, and keeps the interval of its
-   * Lease when the connection breaks.
+   * Also watches the CSIDrivers, the RuntimeClasses, and its Pods' Secrets and ConfigMaps, limits the rate of its
+   * lists, and keeps the interval of its Lease when the connection breaks.
    */
   readonly isFaithful?: boolean;
 }
@@ -41,6 +43,7 @@ export class Kubelet {
   readonly #followed = new Set<string>();
   #renewedMs = performance.now();
   #longestGapMs = 0;
+  #nextListMs = 0;
   readonly #client: Client;
   readonly #watching = new Set<string>();
   /** Whether the lease has been renewed on the current connection. */
@@ -142,6 +145,7 @@ export class Kubelet {
     let failures = 0;
     for (let version: string | undefined; ; await backOff(REFLECTOR, failures++)) {
       if (version === undefined) {
+        if (this.#isFaithful) await this.#throttle();
         this.lists++;
         const list = await this.#client.read<ApiObject & { items: ApiObject[] }>(`${path}&resourceVersion=0`);
         for (const item of list?.items ?? []) onObject(item);
@@ -151,6 +155,12 @@ export class Kubelet {
       if (version !== undefined) version = await this.#watch(path, version, onObject);
       if (performance.now() - startMs > RENEW_MS) failures = 0;
     }
+  }
+
+  #throttle(): Promise<void> {
+    const nowMs = performance.now();
+    this.#nextListMs = Math.max(nowMs, this.#nextListMs + 1_000 / LISTS_PER_SECOND);
+    return pause(this.#nextListMs - nowMs);
   }
 
   /** Returns the version from which to continue, or undefined if the objects must be listed again. */

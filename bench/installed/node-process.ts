@@ -39,7 +39,12 @@ async function addNode(index: number, { urls, ca }: Cluster): Promise<void> {
   const { url } = await startBalancer(servers, { host: '127.0.0.1', port: 0 });
   const name = nodeName(index);
   const issued = issueClient(ca, { commonName: `system:node:${name}`, organizations: ['system:nodes'] }, Date.now());
-  const client = { cert: issued.certificatePem, key: issued.keyPem, handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS };
+  const client = {
+    cert: issued.certificatePem,
+    key: issued.keyPem,
+    drains: true,
+    handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
+  };
   const kubelet = new Kubelet(name, [Number(new URL(url).port)], { client, isFaithful: true });
   kubelets.push(kubelet);
   await kubelet.start();

@@ -10,6 +10,7 @@ import { adminOf, kill, memoryMb, pidsOf, printHead, printRow, type Site, withSi
 const DEFAULTS = { secrets: 10_000, kilobytes: 100, processes: 4 };
 const SPACE = '/api/v1/namespaces/default';
 const SECRETS_PER_NODE = 200;
+const STARTING_NODES = 4;
 const WRITERS = 8;
 const LIMIT_MS = 300_000;
 const SAMPLE_MS = 200;
@@ -82,6 +83,7 @@ async function mount(site: Site, names: readonly string[]): Promise<void> {
   const admin = adminOf(site.machines[0]);
   for (let first = 0; first < names.length; first += SECRETS_PER_NODE) {
     const name = nodeName(site.nodes.count);
+    await until(async () => (await site.nodes.ask()).watches >= first - STARTING_NODES * SECRETS_PER_NODE, LIMIT_MS);
     await site.nodes.add(1);
     const volumes = names
       .slice(first, first + SECRETS_PER_NODE)

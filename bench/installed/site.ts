@@ -74,7 +74,7 @@ export function memoryMb(machine: Machine): number {
 /** Returns a new connection of the administrator. */
 export function adminOf(machine: Machine): Client {
   const { cert, key } = machine.credentials();
-  return new Client([machine.ports.api], { cert, key });
+  return new Client([machine.ports.api], { cert, key, drains: true });
 }
 
 /** Prints the machine, the command and the head of a table. */

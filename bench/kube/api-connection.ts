@@ -27,6 +27,8 @@ export interface ApiTarget {
   readonly key?: string;
   /** Default: the handshake has no deadline. */
   readonly handshakeTimeoutMs?: number;
+  /** Whether open requests continue after a GOAWAY, as in Go's client. Default: the connection is closed. */
+  readonly drains?: boolean;
   /** Media types of responses and request bodies; default: JSON. */
   readonly accept?: string;
   readonly contentType?: string;
@@ -50,15 +52,19 @@ const WITHOUT_CERTIFICATE = createSecureContext({ ca: [], ...KEY_EXCHANGE });
  * do not change are in the server's HPACK table after the first request, as with Go's client.
  */
 export class ApiConnection extends FrameConnection {
+  /** Whether new requests need another connection. */
+  isDraining = false;
+  readonly #drains: boolean;
   readonly #requests = new Map<number, OpenRequest>();
   readonly #fixed: Buffer;
   #knowsFixed = false;
 
   private constructor(
     socket: TLSSocket,
-    { host, port, token, accept = JSON_TYPE, contentType = JSON_TYPE }: ApiTarget,
+    { host, port, token, drains = false, accept = JSON_TYPE, contentType = JSON_TYPE }: ApiTarget,
   ) {
     super(socket);
+    this.#drains = drains;
     this.#fixed = Buffer.concat([
       indexed(1, `${host}:${port}`),
       // Always send the field, because the indexes below count it. Servers ignore an unknown scheme.
@@ -93,7 +99,7 @@ export class ApiConnection extends FrameConnection {
   /** Sends one request; returns its stream id. */
   request(method: Method, path: string, body: Uint8Array | undefined, events: AnswerEvents): number {
     const id = this.nextStream();
-    if (this.isClosed) {
+    if (this.isClosed || this.isDraining) {
       queueMicrotask(() => events.onEnd(0));
       return id;
     }
@@ -147,6 +153,12 @@ export class ApiConnection extends FrameConnection {
     if (request === undefined) return;
     request.events.onData?.(bytes.subarray(start, end));
     if ((flags & Flag.END_STREAM) !== 0) this.#finish(stream, request.status);
+  }
+
+  protected override onGoAway(lastStream: number): void {
+    this.isDraining = this.#drains;
+    if (!this.#drains) super.onGoAway(lastStream);
+    else for (const stream of [...this.#requests.keys()]) if (stream > lastStream) this.#finish(stream, 0);
   }
 
   protected override onReset(stream: number): void {
