@@ -5,8 +5,6 @@ import { nodeStateOf } from '../nodes/node-state.ts';
 import { podName } from '../nodes/pod-state.ts';
 import { abridge } from '../nodes/text.ts';
 
-export { isReady } from '../nodes/pod-state.ts';
-
 /** The result of `findAwaited` while a node has no Pod network. */
 export const NETWORK = 'the network plugin';
 

@@ -23,6 +23,7 @@ import { readCopy } from '../master/state/settings/copy.ts';
 import { RELEASE_FLAG, requireRelease } from '../master/state/settings/release.ts';
 import { textIn, type Values } from '../master/state/settings/values.ts';
 import { caHashOf } from '../master/state/token.ts';
+import { isReady } from '../nodes/pod-state.ts';
 import { bootstrapSettings } from './contents.ts';
 import { credentialsIn } from './credentials.ts';
 import { SETUP_LIMITS } from './limits.ts';
@@ -30,7 +31,6 @@ import type { ClusterView, Facts, Request, Say, Situation } from './model.ts';
 import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
 import { query } from './program.ts';
 import { readIfAny } from './read.ts';
-import { isReady } from './readiness.ts';
 import { rejectToken, type SetupToken } from './token.ts';
 
 type Survey = Pick<Situation, 'cluster' | 'credentials'>;

@@ -75,7 +75,7 @@ export function filesOf(name: MachineName): Readonly<Record<string, string>> {
     '/etc/systemd/system.conf.d/test.conf': '[Manager]\nDefaultEnvironment=AWS_EC2_METADATA_DISABLED=true\n',
     '/etc/systemd/system/link.service': linkUnit(address),
     '/etc/systemd/system/multi-user.target.d/link.conf': '[Unit]\nWants=link.service\n',
-    '/etc/containerd/certs.d/_default/hosts.toml': `server = "http://${REGISTRY}"\n`,
+    '/etc/containerd/certs.d/_default/hosts.toml': `server = "http://${REGISTRY}"\n[host]\n`,
     '/usr/libexec/runc-without-limits': RUNC_WITHOUT_LIMITS,
     '/usr/lib/systemd/system/kubelet.service': KUBELET_UNIT,
     '/etc/kubernetes/manifests/.kubelet-keep': '',
