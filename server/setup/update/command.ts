@@ -87,11 +87,14 @@ async function updateKeelson(
   if (hasApi && request.role === 'worker' && !(await Promise.all(cluster.apiUrls.map(responds))).includes(true))
     throw new UsageError('none of --masters responds, but the present masters do; move the masters first');
   if (request.isDryRun) return say(describeStages(plan.stages));
-  const work = () => apply(plan, { ledger, say, situation });
-  if (!isMoving) return request.role === 'master' ? inTurn(request.update, say, work) : work();
-  await ledger.amend({ cluster, move: 'files' });
-  await work();
-  await ledger.amend({ move: 'pods' });
+  const work = async (): Promise<void> => {
+    if (isMoving) await ledger.amend({ cluster, move: 'files' });
+    await apply(plan, { ledger, say, situation });
+    if (isMoving) await ledger.amend({ move: 'pods' });
+  };
+  // Masters that a move has cut off from each other must not wait for each other.
+  const needsTurn = request.role === 'master' && (!isMoving || (await isApiReady(requireRecord(MASTER).apiUrl)));
+  await (needsTurn ? inTurn(request.update, say, work) : work());
 }
 
 /** Reports whether the API is available. Errors: ExitError, unless other masters may still have to move. */
