@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
+import { Connections } from '../../kube-client/connections.ts';
 import type { Machine } from '../../test/kit/masters.ts';
 import { nodeName, until } from '../envelope/client.ts';
 import { parseFlags, positives } from '../flags.ts';
@@ -69,13 +70,15 @@ async function measure(master: Machine, step: string, work: () => Promise<void>)
 
 const cpuSecondsOf = (pid: number): number => ownUsageOf([pid]).cpuSeconds;
 
+/** The generator's own connections have no flow control for large bodies. */
 async function write(master: Machine, names: readonly string[], kilobytes: number): Promise<void> {
-  const admin = adminOf(master);
-  await forEachBounded(names, WRITERS, (name) => {
-    const value = randomBytes(750 * kilobytes).toString('base64');
-    return admin.create(`${SPACE}/secrets`, { metadata: { name }, data: { value } });
+  const connections = new Connections(master.credentials());
+  const request = { url: `${master.url}${SPACE}/secrets`, method: 'POST', timeoutMs: LIMIT_MS };
+  await forEachBounded(names, WRITERS, async (name) => {
+    const body = { metadata: { name }, data: { value: randomBytes(750 * kilobytes).toString('base64') } };
+    assert.equal((await connections.send({ ...request, body })).status, 201);
   });
-  await admin.close();
+  connections.close();
 }
 
 /** Gives each Secret to a Pod, whose kubelet then watches it. */
