@@ -72,6 +72,7 @@ export function choicesOf(situation: Situation): Choices {
     clusterSettings,
     versions,
     registration,
+    isSchedulable: situation.request.isSchedulable,
     reservedMib,
   };
 }

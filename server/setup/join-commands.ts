@@ -51,13 +51,14 @@ export async function createJoinCommands(choices: Choices, ttlMs = DAY_MS): Prom
 }
 
 /** Returns the flags of this master that other machines need too. A checksum fits only one architecture. */
-function sharedFlags(role: Role, { installs, mirror, versions = {}, registration }: Choices): readonly string[] {
+function sharedFlags(role: Role, choices: Choices): readonly string[] {
+  const { installs, mirror, versions = {}, registration, isSchedulable = false } = choices;
   const pinned = Object.entries(versions).flatMap(([name, text]) => [`--${name}-version`, text.replace(/@.*/, '')]);
   return [
     ...when(installs, '--install', ...pinned),
     ...(mirror ? ['--mirror', mirror] : []),
     ...when(registration?.kubeletFlags['cloud-provider'] !== undefined, '--cloud-provider', 'external'),
-    ...when(role === 'master' && registration?.isSchedulable === true, '--schedulable'),
+    ...when(role === 'master' && isSchedulable, '--schedulable'),
   ];
 }
 

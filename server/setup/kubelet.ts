@@ -14,15 +14,15 @@ export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 const KIND = ['apiVersion: kubelet.config.k8s.io/v1beta1', 'kind: KubeletConfiguration'];
 
 /** Returns the taint that keeps applications away from a master, if the machine gets it. */
-export const masterTaintsOf = ({ role, registration }: Request) =>
-  when(role === 'master' && registration?.isSchedulable !== true, {
+export const masterTaintsOf = ({ role, isSchedulable }: Request) =>
+  when(role === 'master' && !isSchedulable, {
     key: CONTROL_PLANE,
     effect: 'NoSchedule',
   } as const);
 
 /** A cloud's load balancers skip a master that runs no applications. */
-export function masterLabelsOf({ registration }: Request): Texts {
-  const isSkipped = registration?.kubeletFlags['cloud-provider'] !== undefined && !registration.isSchedulable;
+export function masterLabelsOf({ registration, isSchedulable }: Request): Texts {
+  const isSkipped = registration?.kubeletFlags['cloud-provider'] !== undefined && !isSchedulable;
   return { [CONTROL_PLANE]: '', ...(isSkipped && { 'node.kubernetes.io/exclude-from-external-load-balancers': '' }) };
 }
 

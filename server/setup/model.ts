@@ -14,7 +14,6 @@ export type Taint = Readonly<Record<'key' | 'value' | 'effect', string>>;
 
 /** What counts only when a node joins. */
 export interface Registration {
-  readonly isSchedulable: boolean;
   readonly taints: readonly Taint[];
   readonly kubeletFlags: Texts;
 }
@@ -34,6 +33,7 @@ export interface Choices {
   readonly versions?: Readonly<Partial<Record<Installable, string>>> | undefined;
   /** Undefined on a node of 0.5.0, which has no reservation. */
   readonly reservedMib?: number | 'default' | undefined;
+  readonly isSchedulable?: boolean | undefined;
   readonly registration?: Registration | undefined;
 }
 

@@ -40,12 +40,12 @@ export function readMachineFlags(
 
 /** Returns what a node registers with, or undefined if no flag says. */
 export function readRegistration(flags: Flags<typeof SETUP_MASTER_FLAGS>): Registration | undefined {
-  const names = ['schedulable', 'cloud-provider', 'node-labels', 'node-taints', 'kubelet-arg'] as const;
+  const names = ['cloud-provider', 'node-labels', 'node-taints', 'kubelet-arg'] as const;
   if (!names.some((name) => flags.has(name))) return undefined;
   const kubeletFlags = Object.fromEntries(flags.get('kubelet-arg').map(parseKubeletFlag));
   if (flags.has('cloud-provider')) kubeletFlags['cloud-provider'] = flags.get('cloud-provider');
   if (flags.has('node-labels')) kubeletFlags['node-labels'] = flags.get('node-labels').map(checkLabel).join();
-  return { isSchedulable: flags.get('schedulable'), taints: flags.get('node-taints').map(parseTaint), kubeletFlags };
+  return { taints: flags.get('node-taints').map(parseTaint), kubeletFlags };
 }
 
 function readVersions(flags: MachineFlags, earlier: Choices | undefined): Choices['versions'] {

@@ -67,6 +67,7 @@ export async function readRequest(role: Role, given: Given, sources: RequestSour
     name,
     ...machine,
     update: undefined,
+    isSchedulable: flags.given('schedulable') ?? earlier?.isSchedulable,
     registration: readRegistration(flags) ?? earlier?.registration,
     installs: flags.get('install'),
     machineSettings: { ...earlier?.machineSettings, ...pick(settings, (each) => !clusterTopicOf(each)) },

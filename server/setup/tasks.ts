@@ -150,7 +150,8 @@ function labelNode({ request, say }: Context): Promise<void> {
     const node = await api<Node>('GET', path, { tolerated: NOT_FOUND });
     if (node === undefined) return 'the kubelet to register';
     const { labels = {}, resourceVersion } = node.metadata;
-    if (CONTROL_PLANE in labels) return undefined;
+    // Without the flag, the user's own changes of the taint stay.
+    if (CONTROL_PLANE in labels && request.isSchedulable === undefined) return undefined;
     const taints = [...(node.spec.taints ?? []).filter(({ key }) => key !== CONTROL_PLANE), ...masterTaintsOf(request)];
     const body = { metadata: { resourceVersion, labels: masterLabelsOf(request) }, spec: { taints } };
     return (await api('PATCH', path, { body, tolerated: CONFLICT })) ? undefined : 'the kubelet to register';

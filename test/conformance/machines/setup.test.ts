@@ -110,6 +110,7 @@ test('an undo keeps the data, with which the master returns', async () => {
     assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns" || true'), '');
   }
   assert.deepEqual(await filesOn(m1), blank);
-  await m1.type(`${FOUND}; kubectl get secret kept; kubectl delete node n1`);
+  await m1.type(`${FOUND} --schedulable; kubectl get secret kept; kubectl delete node n1`);
+  assert.doesNotMatch(await m1.type('kubectl get node m1 -o jsonpath={.spec.taints}'), /control-plane/);
   assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
 });
