@@ -71,6 +71,9 @@ export type ImageName = keyof typeof COMPONENTS.images;
 /** The annotation of a Node with the version of Keelson whose `setup` last completed on the machine. */
 export const SETUP_VERSION_ANNOTATION = 'setup.keelson/version';
 
+/** Distinguishes the cordon of `setup update` from one that the user wants to keep. */
+export const SETUP_CORDON_ANNOTATION = 'setup.keelson/cordoned';
+
 /** Returns the image that a cluster of this release gets by default. */
 export function imageOf(name: ImageName, release: Release): string {
   const { repository, tag } = COMPONENTS.images[name];

@@ -2,8 +2,9 @@
 export const CHECK_LIMITS = {
   /** The share of the timeout for which an error may last, as while kube-proxy learns of the new Service. */
   patienceShare: 1 / 8,
-  /** One call from a Pod. */
+  /** One call from a Pod. With a long timeout, it may take a share of the patience instead. */
   callSeconds: 3,
+  callShare: 1 / 4,
   /** Calls to a Service that must succeed in a row. If half of all calls fail, 1 series in 65,536 does. */
   serviceCalls: 16,
   /** The same for a single Pod or server. */

@@ -33,7 +33,7 @@ wait`;
  * `series ID COUNT COMMAND...` prints the ID when COUNT calls in a row have succeeded, or else with the last error.
  * busybox has too little TLS for some API servers, so `api` accepts every response to its handshake.
  */
-const FUNCTIONS = `limited() { timeout ${CHECK_LIMITS.callSeconds} "$@" 2>&1; }
+const FUNCTIONS = `limited() { timeout $limit "$@" 2>&1; }
 get() { limited wget -q -Y off -O /dev/null "$@"; }
 api() {
   text=$(get "https://$1/livez")
@@ -70,6 +70,7 @@ export function clientScript(
 ): string {
   return [
     `patience=${Math.ceil(patienceMs / 1000)} expected=${shellWord(serviceIp)} type=${serviceIp.includes(':') ? 'aaaa' : 'a'}`,
+    `limit=${Math.max(CHECK_LIMITS.callSeconds, Math.floor((patienceMs / 1000) * CHECK_LIMITS.callShare))}`,
     FUNCTIONS,
     'exec >>/dev/termination-log',
     ...probes.map((probe, i) => `series ${i} ${seriesOf(probe)} ${probes[i + 1]?.kind === 'packets' ? '&&' : '&'}`),

@@ -13,6 +13,8 @@ import { pollUntil } from '../host/wait.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Choices, Say } from './model.ts';
 
+const WORKER_NOTE = 'these calls came from the machine, so a firewall may still block its Pods';
+
 type Machine = Pick<Choices, 'name' | 'role'>;
 
 /** Checks this machine's node, prints the results, and reports whether no step has failed. Errors: ExitError. */
@@ -43,7 +45,7 @@ export async function checkNode(api: CheckApi, machine: Machine, say: Say): Prom
 
 async function attempt(api: CheckApi, { name, role }: Machine, say: Say): Promise<Omit<Report, 'result'> | undefined> {
   try {
-    if (role === 'worker') return { steps: await checkFromNode(api.read, name), notes: [] };
+    if (role === 'worker') return { steps: await checkFromNode(api.read, name), notes: [WORKER_NOTE] };
     // A machine without a registry has imported its images.
     const options = { nodes: [name], sample: 1, image: defaultImage(), pullPolicy: 'IfNotPresent' } as const;
     const report = await runCheck(api, { ...options, timeoutMs: CHECK_LIMITS.setupTimeoutMs, say });

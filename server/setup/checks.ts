@@ -3,7 +3,7 @@ import { contains, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { minorOf } from '../../apiserver/scheme/releases.ts';
 import { isOlder } from '../../base/semantic-version.ts';
 import { oldestContainerdFor } from '../../workloads/components.ts';
-import { cgroupDriverOf } from './containerd.ts';
+import { cgroupDriverOf, formatsIn, newestFormatOf } from './containerd.ts';
 import { conflict, error, warning, withIgnored } from './findings.ts';
 import { checkFirewall } from './firewall.ts';
 import { finalVersionOf, hasEscapes, isInstalledByHand, kubeletReleaseOf, type Lacks, MAX_SKEW } from './lacks.ts';
@@ -182,6 +182,7 @@ function checkVersions(situation: Situation, lacks: Lacks): readonly Finding[] {
   const { versions = {} } = request;
   const kubelet = finalVersionOf('kubelet', situation, lacks);
   const runc = finalVersionOf('runc', situation, lacks);
+  const containerd = finalVersionOf('containerd', situation, lacks);
   const oldest = oldestContainerdFor(kubelet[1]);
   const skew = minorOf(cluster.release) - kubelet[1];
   const isSupported = skew >= 0 && skew <= MAX_SKEW && versions.kubelet?.startsWith(`${kubeletReleaseOf(situation)}.`);
@@ -198,8 +199,14 @@ function checkVersions(situation: Situation, lacks: Lacks): readonly Finding[] {
     ),
     ...conflict(
       'Containerd',
-      versions.containerd !== undefined && isOlder(finalVersionOf('containerd', situation, lacks), oldest),
+      versions.containerd !== undefined && isOlder(containerd, oldest),
       `--containerd-version must be at least ${oldest.join('.')} for the kubelet ${kubelet.join('.')}`,
+    ),
+    ...error(
+      'Containerd',
+      !isOlder(containerd, [2, 0, 0]) &&
+        formatsIn(facts.containerd.dropIns).some((each) => each > newestFormatOf(containerd)),
+      `containerd ${containerd.join('.')} rejects files in ${NODE.containerdDropIns} with a version above ${newestFormatOf(containerd)}`,
     ),
     ...warning(
       'Runc',

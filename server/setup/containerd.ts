@@ -63,9 +63,19 @@ function configOf({ containerd: { dropIns } }: Facts, version: Version): FileSpe
  * would lose the runtimes of an older drop-in.
  */
 function formatOf(version: Version, dropIns: string): number {
-  if (!isOlder(version, [2, 3, 0])) return 4;
-  return isOlder(version, [2, 0, 0]) || /^\s*version\s*=\s*2\b/m.test(dropIns) ? 2 : 3;
+  const newest = newestFormatOf(version);
+  return newest === 3 && formatsIn(dropIns).includes(2) ? 2 : newest;
 }
+
+/** Returns the highest `version` of a configuration that a containerd reads. */
+export function newestFormatOf(version: Version): number {
+  if (isOlder(version, [2, 0, 0])) return 2;
+  return isOlder(version, [2, 3, 0]) ? 3 : 4;
+}
+
+/** Returns the `version` of each configuration in a text. */
+export const formatsIn = (text: string): readonly number[] =>
+  (text.match(/(?<=^ *version *= *)\d+/gm) ?? []).map(Number);
 
 /** A node that has pulled its images without a proxy gets none later. The URLs may contain a password. */
 function proxyFile({ facts, cluster }: Situation): readonly FileSpec[] {

@@ -1,3 +1,4 @@
+import { formatCidr, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { warning } from './findings.ts';
 import type { Finding, Situation } from './model.ts';
 
@@ -6,12 +7,14 @@ import type { Finding, Situation } from './model.ts';
  * also forwards its Pods' packets. Setup runs none of them: only the user knows which networks to trust.
  */
 export function checkFirewall({ facts, cluster }: Situation): readonly Finding[] {
-  const network = facts.networks.find((each) => each.startsWith(`${cluster.address}/`)) ?? cluster.address;
+  const range = parseCidr(facts.networks.find((each) => each.startsWith(`${cluster.address}/`)) ?? '');
+  const network = range === undefined ? cluster.address : formatCidr(range);
   const sources = [network, ...cluster.ranges];
   const advise = (name: string, commands: readonly string[]): string =>
-    [`${name} is active. If all machines are in ${network}, and you trust that network, run:`, ...commands].join(
-      '\n    sudo ',
-    );
+    [
+      `${name} is active, and may block Pods. If all machines are in ${network}, and you trust that network, run:`,
+      ...commands,
+    ].join('\n    sudo ');
   const firewalld = [
     `firewall-cmd --permanent --zone=trusted ${sources.map((each) => `--add-source=${each}`).join(' ')}`,
     'firewall-cmd --reload',

@@ -7,8 +7,8 @@ import { when } from './steps.ts';
 
 export const MIB = 2 ** 20;
 
-/** For the kernel, the kubelet, containerd and the balancer. */
-const systemMibOf = ({ memoryBytes }: Facts): number => Math.min(384 + (0.03 * memoryBytes) / MIB, 4096);
+/** For the kernel, the kubelet, containerd and the balancer. With 384 MiB, a Pod could exhaust a small node. */
+const systemMibOf = ({ memoryBytes }: Facts): number => Math.min(640 + (0.03 * memoryBytes) / MIB, 4096);
 
 /** Returns the default, which leaves Pods at least half of the machine. */
 function defaultReservedMib(role: Role, facts: Facts): number {

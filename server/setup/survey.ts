@@ -131,8 +131,16 @@ async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
   return { release: settings.get(RELEASE_FLAG), address, ranges, apiUrls: [addressesOf(settings, address).apiUrl] };
 }
 
+/** Returns the cluster whose CA the token names. Errors: ExitError with advice for a token of setup. */
+export const findTokensCluster = (target: Target): ReturnType<typeof findCluster> =>
+  findCluster(target).catch((cause: unknown) => {
+    throw createFailure(messageOf(cause).replace('keelson token create', 'sudo keelson setup join-commands'), {
+      cause,
+    });
+  });
+
 async function surveyAsMaster(request: Request, target: Target): Promise<Survey> {
-  const { caPem, localAddress } = await findCluster(target);
+  const { caPem, localAddress } = await findTokensCluster(target);
   const address = request.address ?? localAddress;
   const { apiUrl, peerUrl } = addressesOf(Settings.of('master', request.machineSettings), address);
   const joiner = { names: [request.name], peerUrl, shared: {}, encrypts: false, takesSettings: true };
@@ -152,7 +160,7 @@ async function surveyAsMaster(request: Request, target: Target): Promise<Survey>
 
 /** Returns a function that reads an object with a worker's token; `{}` if that fails. Errors: UsageError, ExitError. */
 export async function connectWithToken(target: Target) {
-  const { caPem, localAddress } = await findCluster(target);
+  const { caPem, localAddress } = await findTokensCluster(target);
   const { id, secret } = target.token;
   const access = { ...mastersTrust(caPem), token: `${id}.${secret}` };
   const get = async (path: string) => {

@@ -57,6 +57,7 @@ export const TIMED = [
   'kube-components/faults',
   'kube-components/node-histories',
   'machines/first-cluster',
+  'machines/update',
   'machines/upgrade',
   'masters-upgrade',
   'real-life',

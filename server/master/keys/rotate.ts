@@ -91,6 +91,7 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
   }
   if (isFinal) return reportFinished(state, { say, hasDeletedTokens: !isComplete });
   say('done: the masters sign with the new CAs and service-account key, and still trust the old ones');
+  say('A machine of keelson setup gets new credentials with: sudo keelson setup update --install=false');
   say('When all users and nodes have new credentials, run: keelson certs rotate --ca --finish');
 }
 

@@ -3,7 +3,7 @@ import { minorOf, type Release } from '../../../apiserver/scheme/releases.ts';
 import { isOlder, versionIn } from '../../../base/semantic-version.ts';
 import { VERSION } from '../../../base/version.ts';
 import { listAs, type Read } from '../../../kube-client/list.ts';
-import { SETUP_VERSION_ANNOTATION } from '../../../workloads/components.ts';
+import { SETUP_CORDON_ANNOTATION, SETUP_VERSION_ANNOTATION } from '../../../workloads/components.ts';
 import { describeUnschedulable, type NodeState, nodeStateOf } from '../../nodes/node-state.ts';
 import { listNames } from '../../nodes/text.ts';
 import { findOldRuntime, minorIn } from '../settings/upgrade/skew.ts';
@@ -42,6 +42,7 @@ export async function observeNodes(
 
 /** Returns why a machine needs `keelson setup update`. Setup of 0.5.0 left no annotation. */
 function findOutdated(node: Node, { release, hasSetup }: Installation): string | undefined {
+  if (node.metadata.annotations?.[SETUP_CORDON_ANNOTATION] !== undefined) return 'an unfinished update has cordoned it';
   const { kubeletVersion = '', containerRuntimeVersion = '' } = node.status.nodeInfo ?? {};
   const annotation = node.metadata.annotations?.[SETUP_VERSION_ANNOTATION];
   const recorded = versionIn(annotation ?? '');

@@ -109,7 +109,7 @@ async function awaitApi({ role, isDryRun }: UpdateRequest, { ledger, say }: Mean
     say(`\nThe node's steps depend on the API, which is not available.${DRY_RUN}`);
     return false;
   }
-  say('  waiting for the API');
+  say(`  waiting for a ready master behind the balancer at ${BALANCER}`);
   const timeoutMs = isMoving ? SETUP_LIMITS.movedApiMs : SETUP_LIMITS.apiMs;
   if (await pollUntil(nodeHost.clock, { timeoutMs, pauseMs: SETUP_LIMITS.pollMs }, isAvailable)) return true;
   if (!isMoving)

@@ -7,7 +7,7 @@ import { createFailure } from '../../../config/usage-error.ts';
 import { createRequest } from '../../../pki/certificate.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
 import { nodeHost } from '../../host/node.ts';
-import { findCluster, mastersTrust } from '../../master/membership/client.ts';
+import { mastersTrust } from '../../master/membership/client.ts';
 import { GREETING_PATH, type Greeting } from '../../master/membership/protocol.ts';
 import { readAuthorities } from '../../master/state/keys/authorities.ts';
 import { createNodeToken, MASTER } from '../join-commands.ts';
@@ -18,6 +18,7 @@ import { connect, connectAsKubelet, type NodeApi } from '../node-api.ts';
 import { BALANCER, NODE } from '../places.ts';
 import { execute } from '../program.ts';
 import { readIfAny } from '../read.ts';
+import { findTokensCluster } from '../survey.ts';
 import { rejectToken } from '../token.ts';
 import { waitFor } from '../wait.ts';
 import type { UpdateRequest } from './request.ts';
@@ -60,7 +61,7 @@ export async function renewCredentials(request: UpdateRequest, found: Credential
 async function readCas({ role, update: { token } }: UpdateRequest): Promise<string> {
   if (role === 'master') return readAuthorities(MASTER)['ca.crt'];
   const target = token && { host: nodeHost, urls: [`https://${BALANCER}`], token, onWaiting: () => undefined };
-  const trusted = target === undefined ? readIfAny(NODE.ca) : (await findCluster(target)).caPem;
+  const trusted = target === undefined ? readIfAny(NODE.ca) : (await findTokensCluster(target)).caPem;
   const greeting = await connect(mastersTrust(trusted ?? ''))
     .read<Greeting>(GREETING_PATH)
     .catch((cause) => {

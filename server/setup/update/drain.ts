@@ -3,6 +3,7 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { createFailure } from '../../../config/usage-error.ts';
+import { SETUP_CORDON_ANNOTATION } from '../../../workloads/components.ts';
 import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
 import { readPodsOn } from '../../check/survey.ts';
 import { NOT_FOUND } from '../../master/state/admin-api.ts';
@@ -11,8 +12,7 @@ import type { Say } from '../model.ts';
 import { messageIn, type NodeApi } from '../node-api.ts';
 import { waitFor } from '../wait.ts';
 
-/** Distinguishes an update's cordon from one that the user wants to keep. */
-const CORDONED = 'setup.keelson/cordoned';
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** Returns the kind of the controller that would replace a Pod. */
 export const ownerKindOf = ({ metadata }: Pod): string | undefined =>
@@ -29,30 +29,47 @@ export async function drain(api: NodeApi, name: string, wait: { say: Say; timeou
   if (node === undefined) throw createFailure(`the cluster has no node ${name}; restart the kubelet to register it`);
   const wasInService = node.spec.unschedulable !== true;
   if (wasInService)
-    await api.call('PATCH', path, { metadata: { annotations: { [CORDONED]: 'true' } }, spec: { unschedulable: true } });
+    await api.call('PATCH', path, {
+      metadata: { annotations: { [SETUP_CORDON_ANNOTATION]: 'true' } },
+      spec: { unschedulable: true },
+    });
   const pods = await readPodsOn(api.read, name);
   for (const pod of pods.filter((each) => ownerKindOf(each) === undefined && !hasEnded(each)))
     wait.say(`  the Pod ${podName(pod)} has no controller, and keeps running`);
   // A Pod that tolerates the cordon may come back, and is evicted only once.
   const uids = new Set(pods.filter(isMovable).map(({ metadata }) => metadata.uid));
   const advice = 'if no other node can take its Pods, --drain=false keeps them running';
-  await waitFor({ ...wait, advice }, async () => {
+  if (uids.size > 0) wait.say(`  evicting the node's Pods; ${advice}`);
+  const interruption = new AbortController();
+  const interrupt = (): void => interruption.abort(createFailure('the drain was interrupted'));
+  const look = async (): Promise<string | undefined> => {
+    if (interruption.signal.aborted) return undefined;
     const left = (await readPodsOn(api.read, name)).filter(({ metadata }) => uids.has(metadata.uid));
     const refusals = [];
     for (const pod of left) if (pod.metadata.deletionTimestamp === undefined) refusals.push(await evict(api, pod));
     return refusals.find(Boolean) ?? (left[0] && `the Pod ${podName(left[0])} to stop`);
-  }).catch(async (error: unknown) => {
+  };
+  for (const signal of SIGNALS) process.on(signal, interrupt);
+  try {
+    await waitFor({ ...wait, advice }, look);
+    interruption.signal.throwIfAborted();
+  } catch (error) {
     if (wasInService) await uncordon(api, name).catch(() => wait.say(`  ${name} stays cordoned`));
     throw error;
-  });
+  } finally {
+    for (const signal of SIGNALS) process.off(signal, interrupt);
+  }
 }
 
 /** Lifts the cordon of an update, and reports whether the node takes Pods. Errors: ExitError. */
 export async function uncordon(api: NodeApi, name: string): Promise<boolean> {
   const path = `/api/v1/nodes/${name}`;
   const node = await api.read<Node>(path);
-  if (node?.metadata.annotations?.[CORDONED] === undefined) return node?.spec.unschedulable !== true;
-  await api.call('PATCH', path, { metadata: { annotations: { [CORDONED]: null } }, spec: { unschedulable: null } });
+  if (node?.metadata.annotations?.[SETUP_CORDON_ANNOTATION] === undefined) return node?.spec.unschedulable !== true;
+  await api.call('PATCH', path, {
+    metadata: { annotations: { [SETUP_CORDON_ANNOTATION]: null } },
+    spec: { unschedulable: null },
+  });
   return true;
 }
 

@@ -10,7 +10,7 @@ import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
 import { heldRequestsOf } from '../../../workloads/scheduler/requests.ts';
 import { readPodsOn } from '../../check/survey.ts';
 import { adminAccess } from '../../master/state/admin-api.ts';
-import { isReady } from '../../nodes/pod-state.ts';
+import { acceptsAddons, nodeStateOf } from '../../nodes/node-state.ts';
 import { apply, choicesOf, type Means, review } from '../apply.ts';
 import { warning } from '../findings.ts';
 import { inspectMachine } from '../inspect.ts';
@@ -95,7 +95,7 @@ async function refreshPackages(situation: Situation, means: Means): Promise<stri
 async function hasOtherNode({ request: { name, role } }: Situation): Promise<boolean> {
   if (role === 'worker') return true;
   const nodes = await listAll<Node>(connect(adminAccess(MASTER)).read, '/api/v1/nodes');
-  return nodes.some((node) => node.metadata.name !== name && isReady(node) && node.spec.unschedulable !== true);
+  return nodes.some((node) => node.metadata.name !== name && acceptsAddons(nodeStateOf(node)));
 }
 
 function staying(pods: readonly Pod[], { stages }: Plan): readonly Pod[] {

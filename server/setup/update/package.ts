@@ -33,7 +33,9 @@ export const isInstalled = (): Promise<boolean> =>
 export function runStaged(file: PackageFile): Promise<number> {
   const home = installedHome();
   if (home !== (file.format === 'tar.gz' ? '/usr/local/lib/keelson' : '/usr/lib/keelson'))
-    throw new UsageError(`--package: Keelson is installed in ${home}, from another format; use the same format`);
+    throw new UsageError(
+      `--package: Keelson is installed in ${home}, so use ${file.format === 'tar.gz' ? 'the Debian package or the RPM' : 'the archive'}`,
+    );
   const clear = () => rm(STAGE, { recursive: true, force: true });
   return withLock(join(RUN_DIRECTORY, 'package'), async () => {
     try {

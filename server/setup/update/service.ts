@@ -24,6 +24,8 @@ async function awaitKubelet(name: string, say: Say): Promise<void> {
   const installed = versionIn(await query('kubelet', '--version'))?.join();
   const sinceMs = Date.now();
   await waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, advice: 'see journalctl -u kubelet' }, async () => {
+    const failure = await findExitCause();
+    if (failure !== undefined) return `the kubelet, which exits with ${failure}`;
     const lease = await read<{ readonly spec: { readonly renewTime?: string } }>(
       `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}`,
     );
@@ -33,4 +35,11 @@ async function awaitKubelet(name: string, say: Say): Promise<void> {
       ? undefined
       : "the kubelet's heartbeat";
   });
+}
+
+/** Returns the last error of a kubelet that is not running. */
+async function findExitCause(): Promise<string | undefined> {
+  if ((await query('systemctl', 'is-active', 'kubelet')).trim() === 'active') return undefined;
+  const journal = await query('journalctl', '--unit=kubelet', '--lines=20', '--output=cat', '--all');
+  return journal.match(/(?<=err=).{1,400}/g)?.at(-1);
 }

@@ -60,6 +60,10 @@ test('a bad download and a disruption budget leave the worker in service', async
     assert.match((await n1.attempt(`${UPDATE} ${flags}`)).stderr, expected);
     assert.match(await m1.type(NODE), / Ready .* v1\.33\..*containerd:\/\/1\.6/);
   }
+  const interrupt = `${UPDATE} ${VERSIONS} > log & until grep -q 'the eviction of' log; do sleep 1; done
+    sudo kill $(pgrep -P $!); wait $!`;
+  assert.match((await n1.attempt(interrupt)).stderr, /the drain was interrupted/);
+  assert.match(await m1.type(NODE), / Ready /);
   assert.equal(await m1.type(PODS), before);
   await limit(1);
 });
@@ -72,7 +76,7 @@ test('the worker is drained, and gets a new kubelet, containerd and runc', async
   assert.match(await m1.type(NODE), / Ready .* v1\.34\..*containerd:\/\/2\./);
   assert.ok((await n1.type('sudo runc --version')).includes(runc));
   assert.equal(await n1.type('apt-mark showhold'), 'kubeadm\nkubectl\nkubelet\n');
-  await m1.type('sudo keelson check --nodes n1');
+  await m1.type('kubectl delete daemonset client; sudo keelson check --nodes n1');
   assert.doesNotMatch(await eventually('health', () => m1.type('sudo keelson status --check'), WAIT), /setup update/);
 });
 
