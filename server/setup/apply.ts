@@ -32,7 +32,7 @@ export async function withLock<T>(directory: string, work: () => Promise<T>): Pr
   process.umask(0o022);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const lock = await lockDirectory(directory).catch((cause) => {
-    throw createFailure(`another keelson setup may be running; wait for it (${messageOf(cause).split(';')[0]})`, {
+    throw createFailure(`another keelson setup may be running, and should finish first (${messageOf(cause)})`, {
       cause,
     });
   });

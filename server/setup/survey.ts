@@ -6,6 +6,7 @@ import { messageOf } from '../../base/error-message.ts';
 import { pemBlocks } from '../../base/pem.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { backupSettings } from '../../config/backup-options.ts';
+import { classOf } from '../../config/error-class.ts';
 import { Settings } from '../../config/settings.ts';
 import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { API_SERVERS_SLICE, serversIn } from '../../kube-client/endpoint-slice.ts';
@@ -134,9 +135,8 @@ async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
 /** Returns the cluster whose CA the token names. Errors: ExitError with advice for a token of setup. */
 export const findTokensCluster = (target: Target): ReturnType<typeof findCluster> =>
   findCluster(target).catch((cause: unknown) => {
-    throw createFailure(messageOf(cause).replace('keelson token create', 'sudo keelson setup join-commands'), {
-      cause,
-    });
+    if (classOf(cause).action !== 'rejoin') throw cause;
+    throw createFailure(rejectToken("does not match the cluster's CA, and was not sent").message, { cause });
   });
 
 async function surveyAsMaster(request: Request, target: Target): Promise<Survey> {
