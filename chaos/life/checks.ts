@@ -55,7 +55,7 @@ export async function checkHealthy(life: Life, informers: readonly Informer[]): 
  */
 async function checkArchive(life: Life): Promise<void> {
   let verified = await life.run(['backup verify']);
-  if (life.hadUninformedMajority && verified.output.includes('two clusters wrote')) {
+  if (verified.code !== 0 && life.hadUninformedMajority && verified.output.includes('two clusters wrote')) {
     const isReported = async (): Promise<boolean> => (await life.status())?.backup?.conflict === true;
     if (!(await life.until(AUDIT_MS, isReported))) life.lab.fail('the status hides a conflict in the archive');
     await sleep(life.lab.clock, CLOCK_LIMITS.overMs + AUDIT_MS);
