@@ -5,8 +5,8 @@ import { listTests } from './dependencies.mjs';
 import { isAcceptance, planJobs } from './plan.mjs';
 
 const PATH = 'test/costs.tsv';
-/** The sum with which `.ci/run` stays within 70 minutes on two cores. With 7,200, it has taken 53 to 62 minutes. */
-const BUDGET_CPU_SECONDS = 8000;
+/** The sum with which `.ci/run` takes at most about 70 minutes on two cores. With 7,200, it has taken 53 to 62 minutes. */
+const BUDGET_CPU_SECONDS = 8250;
 
 /** `seconds` omits the waits for a free core. @typedef {{ seconds: number, cpuSeconds: number }} Cost */
 
