@@ -28,9 +28,9 @@ it('an object on which the controllers run out of heap is skipped until it chang
   });
   t.after(() => server.close());
   const read = async (path: string) => (await server.send('GET', path)).body;
-  const create = (name: string, want: string) => server.send('POST', MAPS, { metadata: { name }, data: { want } });
+  const create = (name: string, want: string) => server.send('POST', MAPS, { metadata: { name, labels: { want } } });
   const copied = (name: string) =>
-    eventually(`${name} is copied`, async () => (await read(`${MAPS}/${name}`)).data.have, WAIT);
+    eventually(`${name} is copied`, async () => (await read(`${MAPS}/${name}`)).data?.have, WAIT);
   await Promise.all([create('a', '1'), create('bad', 'exhaust'), create('c', '1')]);
   const findReport = async () =>
     (await readControllers(kv, '/registry', {})).reports.find(({ skipped }) => skipped.length > 0);
@@ -46,7 +46,7 @@ it('an object on which the controllers run out of heap is skipped until it chang
   assert.match(await read('/metrics'), /^keelson_controller_skipped_objects 1$/m);
   const [event] = (await read('/api/v1/events')).items;
   assert.deepEqual([event.type, event.reason, event.involvedObject.name], ['Warning', 'ControllerSkipped', 'bad']);
-  await server.send('PUT', `${MAPS}/bad`, { metadata: { name: 'bad' }, data: { want: '2' } });
+  await server.send('PUT', `${MAPS}/bad`, { metadata: { name: 'bad', labels: { want: '2' } } });
   assert.equal(await copied('bad'), '2');
   assert.match(await read('/metrics'), /^keelson_controller_restarts_total 3$/m);
 });
