@@ -15,7 +15,7 @@ const CAUSES = {
   'runtime-down': ['the container runtime is stopped or hangs', 'on the node, run systemctl status containerd'],
   'node-failing': ['the kubelet reports that the node is not ready', JOURNAL],
   'node-full': [
-    'the node lacks disk space, memory or room for Pods',
+    'the node lacks disk space, memory or Pod capacity',
     'free what kubectl describe node reports as used up',
   ],
   'critical-pod': ['a Pod that the node needs is failing', 'see kubectl describe and kubectl logs for that Pod'],

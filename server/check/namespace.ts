@@ -1,4 +1,4 @@
-/** Each run has a namespace of its own, which records enough for another run to tell whether it is abandoned. */
+/** Each run has a namespace of its own, which records enough for another run to detect whether it is abandoned. */
 
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';

@@ -56,7 +56,7 @@ export async function updateNode(before: Situation, means: Means): Promise<void>
   const fits = wantedMib <= Math.max(freeMib, reservedMibOf(kept));
   const situation = fits ? wanted : kept;
   const { stages, findings } = planNode(situation, options);
-  const text = `the node's Pods leave no room to reserve ${wantedMib} MiB; drain it, and repeat this command`;
+  const text = `the node's Pods request too much to reserve ${wantedMib} MiB; drain it, and repeat this command`;
   const plan = { stages, findings: [...findings, ...warning('Mem', !fits, text)] };
   if (!review(plan, { isDryRun: request.isDryRun, say, unchanged: 'the node was not changed' })) return;
   // The flags are kept only if they have worked.
