@@ -4,7 +4,7 @@ import { Settings } from '../config/settings.ts';
 import { RELEASE_ROW } from '../config/table/release.ts';
 import { invalidValue } from '../config/usage-error.ts';
 import { MAX_NODES } from '../workloads/nodes/limits.ts';
-import type { ClusterOptions, ForkSource } from './keelson.d.ts';
+import type { ClusterOptions, ClusterUser, ForkSource } from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 /** Returns what a value must be, or undefined if it is valid. */
@@ -19,9 +19,12 @@ export const wholeNumber =
       : `a whole number from ${min} to ${max}`;
 
 const path: Check = (value) => (typeof value === 'string' ? undefined : 'a path');
+/** Accepts one path or several. */
+export const paths: Check = (value) => ([value].flat().some(path) ? 'a path or a list of paths' : undefined);
 const isRecord = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
 
-const text: Check = (value) => (typeof value === 'string' ? undefined : 'a string');
+/** Accepts any string. */
+export const text: Check = (value) => (typeof value === 'string' ? undefined : 'a string');
 const yesOrNo: Check = (value) => (typeof value === 'boolean' ? undefined : 'true or false');
 
 const FORK_CHECKS = {
@@ -36,7 +39,7 @@ const CHECKS = {
       : `one of the strings ${RELEASES.join(', ')}`,
   members: wholeNumber(1, EMBED_LIMITS.maxMembers),
   nodes: wholeNumber(0, MAX_NODES),
-  manifests: (value) => ([value].flat().some(path) ? 'a path or a list of paths' : undefined),
+  manifests: paths,
   flags: (value) => (isRecord(value) ? undefined : 'an object'),
   seed: wholeNumber(0, EMBED_LIMITS.maxSeed),
   dataDir: path,
@@ -55,6 +58,22 @@ export function checkOptions(options: ClusterOptions): void {
   // A run repeats only on one event loop and without earlier data.
   if (seed !== undefined && (members !== 1 || dataDir !== undefined))
     throw new TypeError('a seed is for a cluster of one member without a dataDir');
+}
+
+const USER_CHECKS = {
+  name: text,
+  groups: (value) => (Array.isArray(value) && !value.some(text) ? undefined : 'a list of strings'),
+} satisfies Record<keyof ClusterUser, Check>;
+
+/** Checks the user of `kubeconfigOf`. Errors: TypeError. */
+export function checkUser(user: ClusterUser): void {
+  checkFields(user, USER_CHECKS, ['name']);
+}
+
+/** Checks the argument of `advance`. Errors: RangeError. */
+export function checkAdvance(ms: number): void {
+  if (!(typeof ms === 'number' && ms >= 0 && ms <= EMBED_LIMITS.maxAdvanceMs))
+    throw new RangeError(`the clock can advance by 0 to ${EMBED_LIMITS.maxAdvanceMs} ms, not by ${ms}`);
 }
 
 /** Returns the source of a fork as the flags of `keelson fork`. */

@@ -37,7 +37,7 @@ import { EmbeddedMachine, type MachineOptions } from './machine.ts';
 import { readManifests } from './manifest-files.ts';
 import { applyManifests, parseManifests } from './manifests.ts';
 import { memoryOfMember } from './member.ts';
-import { checkOptions, forkFlagsOf, parseSettings } from './options.ts';
+import { checkAdvance, checkOptions, checkUser, forkFlagsOf, parseSettings } from './options.ts';
 import { Webhooks } from './webhooks.ts';
 import { type World, worldOf } from './world.ts';
 
@@ -233,6 +233,7 @@ class EmbeddedCluster implements Cluster {
   }
 
   async kubeconfigOf({ name, groups = [] }: ClusterUser): Promise<string> {
+    checkUser({ name, groups });
     const pki = this.#running();
     const client = issueClient(pki.ca, { commonName: name, organizations: groups }, Date.now());
     // The name only helps a reader: a file that was handed out, even by an earlier run, keeps its identity.
@@ -286,8 +287,7 @@ class EmbeddedCluster implements Cluster {
   }
 
   async advance(ms: number): Promise<void> {
-    if (!(ms >= 0 && ms <= EMBED_LIMITS.maxAdvanceMs))
-      throw new RangeError(`the clock can advance by 0 to ${EMBED_LIMITS.maxAdvanceMs} ms, not by ${ms}`);
+    checkAdvance(ms);
     this.#running();
     await this.#world.clock.advance(ms);
   }
