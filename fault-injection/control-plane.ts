@@ -1,5 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import type { KvClient } from '../etcd-client/kv-client.ts';
+import type { ControlPlaneFault } from './types.d.ts';
 
 /** A cluster as control-plane faults act on it: in this process (`embed/`), or as processes (`keelson up`). */
 export interface ControlPlane {
@@ -8,6 +9,8 @@ export interface ControlPlane {
   readonly backupPath: string;
   /** Cuts both directions between two groups of store members, given by name, until the returned function is called. */
   part(group: readonly string[], others: readonly string[]): () => void;
+  /** Rejects a fault that this cluster cannot have, before it has any effect. Errors: RangeError. */
+  check?(fault: ControlPlaneFault): void;
 }
 
 /** A store member and the API server beside it. Calls that change whether it runs do not overlap. */

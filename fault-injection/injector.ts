@@ -162,6 +162,7 @@ export class Injector implements Faults {
   }
 
   async #hitInstances(fault: ControlPlaneFault): Promise<ActiveFault> {
+    this.#plane.check?.(fault);
     const instances = await this.#instances.targetsOf(fault);
     const names = instances.map((i) => this.#plane.instances[i]?.name).join(', ');
     const state = { id: ++this.#lastId, fault, text: describeFault(fault, names), masters: instances, fired: 1 };
