@@ -24,8 +24,8 @@ export const MASTER_LOSS_HELP = `keelson bench master-loss: kills one of three m
   --processes N      API-server processes of each master (${DEFAULTS.processes})
   --join-seconds N   continues with the nodes that have joined by then (${DEFAULTS['join-seconds']})
 
-It kills the first master, and takes at most four minutes by default. It exits with 1 if a node becomes unready, does
-not return, or does not renew its Lease for the grace period of ${GRACE_MS / 1_000} s.
+It kills the master with the most kubelets, and takes at most four minutes by default. It exits with 1 if a node becomes
+unready, does not return, or does not renew its Lease for the grace period of ${GRACE_MS / 1_000} s.
 `;
 
 /** Runs the benchmark and returns the exit code. `args` is the command line from `master-loss` on. */
@@ -71,9 +71,11 @@ async function measureIdle(site: Site): Promise<void> {
 /** Reports whether all nodes stayed ready. */
 async function measureLoss(site: Site): Promise<boolean> {
   const { nodes } = site;
-  const [victim, ...others] = site.machines;
-  const wasLeader = (await victim.metric('etcd_server_is_leader')) === 1;
   const before = await nodes.ask('reset');
+  const kubeletsOn = ({ url }: Machine): number => before.connections[url] ?? 0;
+  const victim = site.machines.reduce((most, machine) => (kubeletsOn(machine) > kubeletsOn(most) ? machine : most));
+  const others = site.machines.filter((machine) => machine !== victim);
+  const wasLeader = (await victim.metric('etcd_server_is_leader')) === 1;
   const mastersSeconds = cpuSecondsOf(others);
   const clientsSeconds = ownUsageOf(nodes.pids).cpuSeconds;
   const startMs = performance.now();
@@ -90,6 +92,7 @@ async function measureLoss(site: Site): Promise<boolean> {
   }
   const isBack = state.connected === nodes.count;
   const period = `in the next ${LOSS_MS / 1_000} s`;
+  printRow('kubelets on the killed master, and on the others', [victim, ...others].map(kubeletsOn).join(', '));
   printRow('the killed master led the store', wasLeader ? 'yes' : 'no');
   printRow('nodes that became unready', state.unready);
   printRow('longest gap of a Lease, s', (state.gapMs / 1_000).toFixed(1));

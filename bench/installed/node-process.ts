@@ -2,7 +2,7 @@
 import { issueClient, type KeyPair } from '../../pki/certificate.ts';
 import { startBalancer } from '../../server/balance/balancer.ts';
 import { Monitor } from '../../server/balance/monitor.ts';
-import { Servers } from '../../server/balance/servers.ts';
+import { type Backend, Servers } from '../../server/balance/servers.ts';
 import { nodeName, until } from '../envelope/client.ts';
 import { Kubelet } from '../envelope/kubelet.ts';
 
@@ -16,13 +16,20 @@ export type NodeCommand =
   | { readonly type: 'reset' }
   | { readonly type: 'report' };
 
-/** Totals over the nodes, and the longest gap of any one's Lease. */
-export type NodesState = Readonly<Record<'connected' | 'unready' | 'watches' | 'dials' | 'lists' | 'gapMs', number>>;
+export type NodeTotals = Readonly<Record<'connected' | 'unready' | 'watches' | 'dials' | 'lists', number>>;
+
+export interface NodesState extends NodeTotals {
+  /** The longest gap of any node's Lease. */
+  readonly gapMs: number;
+  /** The kubelets' connections by the URL of their master. */
+  readonly connections: Readonly<Record<string, number>>;
+}
 
 /** Source: client-go transport/cache.go. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 const kubelets: Kubelet[] = [];
+const backends: Backend[] = [];
 
 process.on('disconnect', () => process.exit());
 process.on('message', async (command: NodeCommand) => {
@@ -34,6 +41,7 @@ process.on('message', async (command: NodeCommand) => {
 async function addNode(index: number, { urls, ca }: Cluster): Promise<void> {
   const servers = new Servers(urls, { firstTurn: index });
   new Monitor(servers, {});
+  backends.push(...servers.all);
   // Otherwise the kubelet would always connect to the master that answers first.
   await until(() => servers.all.every(({ isReady }) => isReady), HANDSHAKE_TIMEOUT_MS);
   const { url } = await startBalancer(servers, { host: '127.0.0.1', port: 0 });
@@ -53,7 +61,10 @@ async function addNode(index: number, { urls, ca }: Cluster): Promise<void> {
 function currentState(): NodesState {
   const total = (field: 'isConnected' | 'wasUnready' | 'watches' | 'dials' | 'lists'): number =>
     kubelets.reduce((sum, kubelet) => sum + Number(kubelet[field]), 0);
+  const connections: Record<string, number> = {};
+  for (const { url, sockets } of backends) connections[url] = (connections[url] ?? 0) + sockets.size;
   return {
+    connections,
     connected: total('isConnected'),
     unready: total('wasUnready'),
     watches: total('watches'),

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Machine } from '../../test/kit/masters.ts';
-import type { NodeCommand, NodesState } from './node-process.ts';
+import type { NodeCommand, NodesState, NodeTotals } from './node-process.ts';
 
 /** A node has seven sockets with three masters, and a process may have as few as 10,000. */
 const NODES_PER_PROCESS = 1_000;
@@ -37,8 +37,10 @@ export class Nodes {
   /** Returns the state of all nodes after a command. */
   async ask(type: 'report' | 'reset' = 'report'): Promise<NodesState> {
     const states = await Promise.all(this.#children.map((child) => ask(child, { type })));
-    const total = (field: keyof NodesState): number => states.reduce((sum, state) => sum + state[field], 0);
+    const total = (field: keyof NodeTotals): number => states.reduce((sum, state) => sum + state[field], 0);
+    const connectedTo = (url: string): number => states.reduce((sum, state) => sum + (state.connections[url] ?? 0), 0);
     return {
+      connections: Object.fromEntries(this.#machines.map(({ url }) => [url, connectedTo(url)])),
       connected: total('connected'),
       unready: total('unready'),
       watches: total('watches'),
