@@ -121,6 +121,8 @@ async function answer(request: IncomingMessage, socket: Socket, reply: Reply, go
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
   response.assignSocket(socket);
+  // Node's HTTP server has left this socket, and no longer passes the event on.
+  socket.on('drain', () => response.emit('drain'));
   response.on('finish', () => socket.destroySoon());
   const acceptEncoding = request.headers['accept-encoding'] as string | undefined;
   await writeReply(new Http1Response(response, gone), reply, { method: request.method ?? 'GET', acceptEncoding });

@@ -81,6 +81,12 @@ class Client {
     });
   }
 
+  /** Everything until the server closes the connection. */
+  async rest(): Promise<string> {
+    await once(this.socket, 'end');
+    return this.#buffer.toString('latin1');
+  }
+
   send(frame: Buffer): void {
     this.socket.write(frame);
   }
@@ -191,6 +197,13 @@ describe('a watch over a WebSocket', () => {
       assert.ok(head.startsWith(`HTTP/1.1 ${status} `), head);
     });
   }
+
+  it('sends all of a plain response that exceeds the buffers', { timeout: 30_000 }, async () => {
+    const path = '/api/v1/namespaces/large/configmaps';
+    for (const name of 'abc') await api.call('POST', path, { metadata: { name }, data: { x: 'y'.repeat(500_000) } });
+    const client = await open(path);
+    assert.match(await client.rest(), /^HTTP\/1\.1 200 .*"name":"c".*\]\}\n?$/s);
+  });
 
   it('ignores other upgrades: they are served as plain requests, including the body and the next request', async () => {
     const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'h2c' } });
