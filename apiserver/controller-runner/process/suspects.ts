@@ -86,6 +86,8 @@ export class Suspects {
 }
 
 /** Kubelets and other controllers keep writing the status, which must not count as a change. */
-function withoutStatus(object: KubeObject | undefined): KubeObject {
-  return { ...object, status: null, metadata: { ...object?.metadata, resourceVersion: '', managedFields: [] } };
+function withoutStatus(object: KubeObject | undefined): KubeObject | undefined {
+  // In the summary of a Secret or ConfigMap, only the resourceVersion shows a new value.
+  if (object?.['status'] === undefined && object?.metadata?.generation === undefined) return object;
+  return { ...object, status: null, metadata: { ...object.metadata, resourceVersion: '', managedFields: [] } };
 }

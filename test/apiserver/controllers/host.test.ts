@@ -15,7 +15,8 @@ const SKIPPED = [{ controller: 'scheduler', object: 'pods ns/a' }];
 /** Starts a host for a cluster of one Pod, with guests that only acknowledge batches. */
 function startHost(t: TestContext) {
   const clock = new ManualClock(0);
-  const state = { pod: { spec: {}, status: {} }, isHung: false, stepDowns: 0, exit: (_: Exit): void => undefined };
+  const pod: object = { spec: {}, status: {} };
+  const state = { pod, isHung: false, stepDowns: 0, exit: (_: Exit): void => undefined };
   const spawn = (): GuestProcess => {
     let receive = (_: GuestBatch): void => undefined;
     return {
@@ -75,6 +76,16 @@ test('an object on which the process hangs twice is skipped until more than its 
   state.pod = { spec: { priority: 1 }, status: {} };
   await clock.advance(checkMs);
   assert.deepEqual([host.failures?.skipped, state.stepDowns], [[], 0]);
+});
+
+test('an object without a status is skipped until any write, because its summary omits the values', async (t) => {
+  const { host, clock, state, fail } = startHost(t);
+  state.pod = { metadata: { resourceVersion: '1' } };
+  await fail(2, { reason: 'crashed', task });
+  assert.deepEqual(host.failures?.skipped, SKIPPED);
+  state.pod = { metadata: { resourceVersion: '2' } };
+  await clock.advance(checkMs);
+  assert.deepEqual(host.failures?.skipped, []);
 });
 
 test('a server steps down from the third failure in a row, until its process is stable', async (t) => {
