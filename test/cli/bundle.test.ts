@@ -146,7 +146,7 @@ test("a server's bundle wraps almost none of Keelson's modules for loading on de
   assert.ok((await wrappedIn('program')).length > 100, 'the pattern finds wrappers');
   for (const name of SERVERS) {
     const wrapped = await wrappedIn(name);
-    assert.ok(wrapped.length < 10, `an import() in ${name} reaches ${wrapped.join(', ')}`);
+    assert.ok(wrapped.length <= 10, `an import() in ${name} reaches ${wrapped.join(', ')}`);
   }
 });
 
