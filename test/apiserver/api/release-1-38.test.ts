@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { get } from 'node:https';
+import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { featuresOf } from '../../../apiserver/scheme/features.ts';
-import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -231,18 +233,21 @@ describe('Kubernetes 1.38', () => {
       assert.deepEqual(names, await list(selector));
     });
 
-    it('sends a watcher only the objects of its shard', async () => {
-      const expected = await list(range('0', '8'));
-      // On a busy machine, a watch can time out before its initial events.
-      const watch = async (): Promise<Body> => {
-        const { body } = await newer.send('GET', pathOf(range('0', '8'), '&watch=1&timeoutSeconds=1'));
-        return body?.length >= expected.length ? body : undefined;
-      };
-      const events = await eventually('the initial events arrive', watch, { timeoutMs: 30_000 });
-      assert.deepEqual(
-        events.map(({ object }: Body) => object.metadata.name),
-        expected,
-      );
+    it('sends each watcher only the objects and changes of its shard', { timeout: 60_000 }, async (t) => {
+      const watchers = [];
+      for (const selector of [range('0', '8'), range('8', END)]) {
+        const request = get(newer.url + pathOf(selector, '&watch=1'), newer.tls);
+        t.after(() => request.destroy());
+        const [response] = await once(request, 'response');
+        const lines = createInterface(response)
+          .on('error', () => undefined)
+          [Symbol.asyncIterator]();
+        watchers.push({ lines, names: await list(selector) });
+      }
+      for (const name of NAMES) await newer.send('DELETE', `/api/v1/namespaces/a/secrets/${name}`);
+      for (const { lines, names } of watchers)
+        for (const name of [...names, ...names])
+          assert.equal(JSON.parse((await lines.next()).value).object.metadata.name, name);
     });
 
     it('rejects an invalid selector', async () => {

@@ -3,6 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { configMaps } from '../../../apiserver/api/core/config-map.ts';
+import { CACHE_LIMITS } from '../../../apiserver/cache/limits.ts';
 import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { startApi, type TestApi } from '../../apiserver/kit/api.ts';
@@ -75,6 +77,24 @@ describe('on a real etcd', { timeout: 180_000 }, () => {
     assert.equal(deleted.type, 'DELETED');
     assert.deepEqual(deleted.object.data, { a: 'b' });
     watch.close();
+  });
+
+  it('serves evicted objects, and resumes a watch by name beside too long a history', async (t) => {
+    const { resourceVersion } = (await api.call('POST', MAPS, map('watched'))).json.metadata;
+    const changed = await api.call('PUT', `${MAPS}/watched`, { ...map('watched'), data: { a: 'c' } });
+    await api.call('POST', MAPS, { ...map('large'), data: { a: '.'.repeat(200_000) } });
+    const eviction = { ...CACHE_LIMITS, maxValuesBytes: 0, minEvictedBytes: 0 };
+    const small = await startApi(kv, { cacheLimits: { eviction, limitBytes: 2 ** 20 } });
+    t.after(() => small.close());
+    const watch = await small.watch(
+      `${MAPS}?watch=1&fieldSelector=metadata.name%3Dwatched&resourceVersion=${resourceVersion}`,
+    );
+    assert.deepEqual(await watch.next(), { type: 'MODIFIED', object: changed.json });
+    await api.call('DELETE', `${MAPS}/watched`);
+    assert.deepEqual((await watch.next()).object.data, { a: 'c' });
+    watch.close();
+    assert.equal((await small.call('GET', MAPS)).text, (await api.call('GET', MAPS)).text);
+    assert.equal(small.registry.cache(configMaps, 'summaries').get('default', 'large')?.isSummary, true);
   });
 
   it('reports compacted history', async (t) => {
