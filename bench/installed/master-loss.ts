@@ -92,7 +92,7 @@ async function measureLoss(site: Site): Promise<boolean> {
   }
   const isBack = state.connected === nodes.count;
   const period = `in the next ${LOSS_MS / 1_000} s`;
-  printRow('kubelets on the killed master, and on the others', [victim, ...others].map(kubeletsOn).join(', '));
+  printRow('connections to the killed master, and to the others', [victim, ...others].map(kubeletsOn).join(', '));
   printRow('the killed master led the store', wasLeader ? 'yes' : 'no');
   printRow('nodes that became unready', state.unready);
   printRow('longest gap of a Lease, s', (state.gapMs / 1_000).toFixed(1));
