@@ -27,6 +27,7 @@ import { setupCommand } from './commands/setup.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
 import { takeoverCommand } from './commands/takeover.ts';
+import { testClusterCommand } from './commands/test-cluster.ts';
 import { tokenCommand } from './commands/token.ts';
 import { topCommand } from './commands/top.ts';
 import { upCommand } from './commands/up.ts';
@@ -88,6 +89,7 @@ Examples:
     checkStoreCommand(exit),
     chaosCommand(exit).addCommand(injectCommand()),
     envtestCommand(),
+    testClusterCommand(),
     completionCommand(() => program),
     versionCommand(),
   ])
@@ -109,6 +111,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   server: 'Run:',
   chaos: 'Other:',
   envtest: 'Other:',
+  'test-cluster': 'Other:',
   completion: 'Other:',
   version: 'Other:',
 };

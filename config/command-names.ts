@@ -83,6 +83,7 @@ export const COMMAND_NAMES = [
   'takeover freeze',
   'takeover status',
   'takeover switch',
+  'test-cluster',
   'token create',
   'token delete',
   'token generate',

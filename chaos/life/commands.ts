@@ -58,6 +58,7 @@ export const COMMANDS = {
   'cluster replace': NO_MASTER,
   down: NO_MASTER,
   envtest: NO_MASTER,
+  'test-cluster': NO_MASTER,
   fork: NO_MASTER,
   member: NO_MASTER,
   'snapshot import': NO_MASTER,

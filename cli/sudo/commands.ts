@@ -57,6 +57,7 @@ const PLACES: Readonly<Record<Exclude<CommandName, `chaos ${string}`>, Place>> =
   diff: 'client',
   down: 'caller',
   envtest: 'caller',
+  'test-cluster': 'caller',
   fork: 'none',
   history: 'client',
   kubeconfig: 'installation',

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { ControlAddress } from '../../embed/control/server.ts';
 import { type ApiRequest, KubeClient } from '../../kube-client/client.ts';
 import { loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 
@@ -26,4 +27,23 @@ export async function send(kubeconfig: string, request: ApiRequest, at?: string)
     retries: 0,
   });
   return (await api.send(request).finally(() => api.close())) as Answer;
+}
+
+interface ControlReply<Result> {
+  readonly result: Result;
+  readonly error?: { readonly reason: string; readonly message: string };
+}
+
+/** Calls a method of the control interface. Text is sent as it is. */
+export async function callControl<Result>(
+  { url, token }: Pick<ControlAddress, 'url' | 'token'>,
+  method: string,
+  args: object | string = '',
+): Promise<ControlReply<Result> & { readonly code: number }> {
+  const response = await fetch(`${url}/v1/${method}`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}` },
+    body: typeof args === 'string' ? args : JSON.stringify(args),
+  });
+  return { code: response.status, ...((await response.json()) as ControlReply<Result>) };
 }
