@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module';
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { clearHeapFlag, setCollector } from '../io/node/collector.ts';
 import { openBundle, type Program, type ProgramName } from '../server/process/bundle.ts';
-import { readFlagsIn } from './flags-file.ts';
+import { ALLOW_FAULTS, EXIT_WITH_TEST, flagsOfLink } from './flags-file.ts';
 
 /**
  * Runs the command line, from the bundle if there is one, and returns the exit code. Invoked as `etcd`, the program
@@ -10,7 +10,9 @@ import { readFlagsIn } from './flags-file.ts';
  */
 export async function launch(given: readonly string[], script = 'keelson'): Promise<number> {
   const calledAs = basename(script);
-  const args = calledAs === 'kube-apiserver' ? apiServerArguments(given, readFlagsIn(dirname(script))) : given;
+  const ofFolder = flagsOfLink(script);
+  const args = calledAs === 'kube-apiserver' ? apiServerArguments(given, ofFolder) : given;
+  if (ofFolder.includes(EXIT_WITH_TEST)) void (await import('./envtest/orphan.ts')).exitWithTest(given);
   const name = programFor(calledAs === 'etcd' ? 'member' : args[0]);
   // Node's modules come compiled for V8's default flags. Under other flags, they are compiled again when they are loaded.
   clearHeapFlag();
@@ -56,7 +58,7 @@ function programFor(command: string | undefined): ProgramName {
 function apiServerArguments(given: readonly string[], ofFolder: readonly string[]): readonly string[] {
   const release = ofFolder.filter((flag) => flag.startsWith('--emulated-version='));
   if (given.some((argument) => /^--version(?:=true)?$/.test(argument))) return ['version', '--kubernetes', ...release];
-  const all = [...ofFolder, ...given];
+  const all = [...ofFolder.filter((flag) => flag !== ALLOW_FAULTS && flag !== EXIT_WITH_TEST), ...given];
   const namesControllers = all.some((argument) => /^--controllers(?:=|$)/.test(argument));
   return ['apiserver', ...(namesControllers ? [] : ['--controllers=']), ...all];
 }

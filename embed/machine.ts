@@ -1,4 +1,3 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { apiServerSettings } from '../config/apiserver/options.ts';
 import type { Settings } from '../config/settings.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
@@ -9,8 +8,8 @@ import { type InProcess, startInProcess } from '../server/in-process.ts';
 import type { Logger } from '../server/process/log.ts';
 import { type Placement, type RunningComponents, startComponents } from '../server/start.ts';
 import type { ForkSettings } from '../workloads/nodes/fork.ts';
-import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
+import { inTime } from './ready.ts';
 import type { World } from './world.ts';
 
 export interface MachineOptions {
@@ -89,7 +88,7 @@ export class EmbeddedMachine {
   /** Waits outside the start/stop queue, so that a machine that is waiting for its peers can still be stopped. */
   async ready(): Promise<void> {
     const server = this.#running?.server;
-    if (server !== undefined) await inTime(server.ready);
+    if (server !== undefined) await inTime(server.ready, 'set logFile');
   }
 
   async #start(): Promise<void> {
@@ -147,13 +146,4 @@ export class EmbeddedMachine {
     const { port, certDir, nodes, settings } = this.#options.apiServer;
     return settings.with({ 'secure-port': port }).withDefaults({ 'cert-dir': certDir, 'simulated-nodes': nodes });
   }
-}
-
-async function inTime(ready: Promise<void>): Promise<void> {
-  const late = new AbortController();
-  const timeout = pause(EMBED_LIMITS.readyMs, undefined, { signal: late.signal }).then(() => {
-    throw new Error(`an API server is not ready after ${EMBED_LIMITS.readyMs / 1000} s; set logFile for details`);
-  });
-  timeout.catch(() => undefined); // aborted
-  await Promise.race([ready, timeout]).finally(() => late.abort());
 }

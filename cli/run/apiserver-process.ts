@@ -1,15 +1,17 @@
 import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
+import { startEnvtestServer } from '../../embed/control/envtest.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { apiInterceptor } from '../../fault-injection/api-interceptor.ts';
 import { linkToSupervisor } from '../../fault-injection/child-channel.ts';
-import { runApiServer } from '../../server/apiserver/run.ts';
+import { type RunOptions, runApiServer } from '../../server/apiserver/run.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkApiServer } from '../../server/process/preflight.ts';
 import { reread } from '../../server/process/reread.ts';
 import { runUntilStopped, takesFaults } from '../../server/process/shutdown.ts';
+import { ALLOW_FAULTS, flagsOfLink } from '../flags-file.ts';
 
 /** Runs an API server on a remote store until it is asked to stop, and returns the exit code. Errors: UsageError. */
 export async function runApiServerProcess(given: Settings): Promise<number> {
@@ -33,11 +35,11 @@ export async function runApiServerProcess(given: Settings): Promise<number> {
     (changed) => Object.assign(tls, changed),
     { logger, what },
   );
-  const server = await runApiServer(settings, kv, logger, {
-    interceptor: takesFaults() ? apiInterceptor(linkToSupervisor()) : undefined,
-    storeServers,
-    archive,
-  });
+  const run = (client: KvClient, options: RunOptions) =>
+    runApiServer(settings, client, logger, { ...options, storeServers, archive });
+  const server = flagsOfLink(process.argv[1] ?? '').includes(ALLOW_FAULTS)
+    ? await startEnvtestServer(kv, run)
+    : await run(kv, { interceptor: takesFaults() ? apiInterceptor(linkToSupervisor()) : undefined });
   const stop = async (): Promise<void> => {
     stopRereading();
     await server.close();
