@@ -1,6 +1,7 @@
 // `npm run package [-- FOLDER] [--only=tar,deb,rpm]`: builds an archive, a Debian package and an RPM that install Keelson
 // without Node or npm. All have the same tree, and the Node that runs this program. It downloads nothing. The manual is
 // docs/start/install.md. `--tarball=FILE` saves time if `npm pack` has already written FILE from this checkout.
+// It also builds the wheel of the pytest plugin.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,6 +14,7 @@ import { root, run, version } from './package/common.mjs';
 import { writeDebianPackage } from './package/deb.mjs';
 import { writeRpm } from './package/rpm.mjs';
 import { fillTree, PATHS } from './package/tree.mjs';
+import { writeWheel } from './package/wheel.mjs';
 
 const FORMATS = [
   { name: 'tar', program: 'tar', write: writeArchive },
@@ -42,7 +44,7 @@ await fillTree(prefix, { tarball, scratch, components });
 const packages = [];
 // In turn, because tar fails if a file gets a hard link while it is read.
 for (const { write } of formats) packages.push(await write(prefix, { scratch, output }));
-const files = [...packages, `keelson-${version}-linux-${process.arch}.cdx.json`];
+const files = [...packages, writeWheel(output), `keelson-${version}-linux-${process.arch}.cdx.json`];
 writeFileSync(join(output, files.at(-1) ?? ''), components);
 const sums = files.map(
   (name) =>
