@@ -15,6 +15,7 @@ require (
 	k8s.io/client-go v0.38.0
 	k8s.io/dynamic-resource-allocation v0.38.0
 	k8s.io/klog/v2 v2.140.0
+	keelson.test/keelson v0.0.0
 	sigs.k8s.io/controller-runtime v0.25.3
 	sigs.k8s.io/yaml v1.6.0
 )
@@ -101,3 +102,5 @@ require (
 	sigs.k8s.io/randfill v1.0.0 // indirect
 	sigs.k8s.io/structured-merge-diff/v7 v7.0.1 // indirect
 )
+
+replace keelson.test/keelson => ../../../clients/go

@@ -8,10 +8,13 @@ const built = new Map<string, Promise<string>>();
 
 /** Builds the Go program in a folder beside this file, and returns its path. */
 export function goProgram(name: string): Promise<string> {
-  const program = built.get(name) ?? build(name);
+  const program = built.get(name) ?? build(name, ['build']);
   built.set(name, program);
   return program;
 }
+
+/** Builds the test binary of a folder beside this file, and returns its path. */
+export const goTests = (name: string): Promise<string> => build(name, ['test', '-c', '-vet=off']);
 
 /** Returns the responses of a program that uses `jsonlines.Serve`, in the order of the requests. */
 export async function askGo<Response>(name: string, requests: readonly unknown[]): Promise<Response[]> {
@@ -22,11 +25,11 @@ export async function askGo<Response>(name: string, requests: readonly unknown[]
   return lines.map((line) => JSON.parse(line));
 }
 
-async function build(name: string): Promise<string> {
+async function build(name: string, command: readonly string[]): Promise<string> {
   const path = join(ROOT, '.cache/go', name);
   const script = join(ROOT, 'test/conformance/go/go.sh');
   // Builds take turns, because each would otherwise compile the shared libraries.
-  const args = [script, 'bash', script, 'build', '-o', path, `./${name}`];
+  const args = [script, 'bash', script, ...command, '-o', path, `./${name}`];
   await output(run('flock', args, { timeoutMs: BUILD_TIMEOUT_MS }));
   return path;
 }

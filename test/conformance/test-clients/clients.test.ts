@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { after, before, type TestContext, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { shellWord } from '../../../base/shell-word.ts';
+import { VERSION } from '../../../base/version.ts';
+import { clientAt, KEELSON, temporaryFolder } from '../../kit/cluster.ts';
+import { eventually, output, readProc, run, start } from '../../kit/process.ts';
+import { goTests } from '../go/programs.ts';
+import { javaScriptDriver } from './driver.ts';
+import { type Call, MISTAKES, OPTIONS, SCENARIOS } from './scenarios.ts';
+
+const WAIT = { timeoutMs: 300_000 };
+const TIMEOUT = { timeout: 600_000 };
+const folder = await temporaryFolder();
+after(() => folder.remove());
+const at = (name: string): string => join(folder.path, name);
+const ENV = { KEELSON_BIN: at('keelson'), PYTHONPATH: at('site'), PYTHONDONTWRITEBYTECODE: '1' };
+const python = clientAt('pypi/bin/python');
+const go = await goTests('test-client');
+const DRIVERS = { Go: [go, 'drive'], Python: [python, 'test/conformance/test-clients/driver.py'] } as const;
+
+const writeScript = (name: string, text: string) => writeFile(at(name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+
+before(async () => {
+  await writeScript('keelson', `exec ${shellWord(process.execPath)} ${shellWord(KEELSON)} "$@"`);
+  await writeScript('old', `echo "keelson: unknown command '$1'" >&2; exit 2`);
+  await writeScript('future', `echo '{"versions": ["v9"], "keelson": "9.0.0"}'`);
+  const { writeWheel } = await import(pathToFileURL(resolve('tools/package/wheel.mjs')).href);
+  writeWheel(folder.path);
+  const wheel = at(`pytest_keelson-${VERSION}-py3-none-any.whl`);
+  await output(run(python, ['-m', 'pip', 'install', '--no-index', '--no-deps', '--target', at('site'), wheel], WAIT));
+});
+
+async function runScenarios(t: TestContext, call: Call): Promise<void> {
+  const admin = await call<string>('start', OPTIONS);
+  await t.test('mistakes have clear errors', async () => {
+    for (const [method, args, message] of MISTAKES) await assert.rejects(call(method, args), { message });
+  });
+  for (const [name, scenario] of Object.entries(SCENARIOS)) await t.test(name, () => scenario(call, admin));
+}
+
+/** Starts a driver in its own process group. */
+function startDriver(t: TestContext, [command, argument]: readonly [string, string], env: NodeJS.ProcessEnv) {
+  const driver = start('setsid', [command, argument], { env: { ...ENV, ...env } });
+  t.after(() => driver.stop('SIGKILL'));
+  const replies = createInterface({ input: driver.child.stdout ?? assert.fail() })[Symbol.asyncIterator]();
+  const call: Call = async (method, args = {}) => {
+    driver.child.stdin?.write(`${JSON.stringify({ method, args })}\n`);
+    const { result, error } = JSON.parse((await replies.next()).value ?? assert.fail(driver.errors()));
+    if (error !== undefined) throw new Error(error);
+    return result;
+  };
+  return { call, pid: driver.pid };
+}
+
+async function processesWith(variable: string): Promise<readonly string[]> {
+  return (await readdir('/proc')).filter((pid) => readProc(Number(pid), 'environ').includes(variable));
+}
+
+async function examplesOf(page: string, language: string): Promise<readonly string[]> {
+  const blocks = (await readFile(page, 'utf8')).matchAll(new RegExp(`^\`{3}${language} test\n(.*?)^\`{3}$`, 'gms'));
+  const examples = [...blocks].map(([, text = '']) => text);
+  assert.ok(examples.length > 0);
+  return examples;
+}
+
+test('the scenarios in JavaScript', TIMEOUT, async (t) => {
+  const call = javaScriptDriver();
+  await runScenarios(t, call).finally(() => call('stop'));
+});
+
+for (const [language, line] of Object.entries(DRIVERS)) {
+  test(`the scenarios in ${language}; a killed test leaves no process and no file`, TIMEOUT, async (t) => {
+    const scratch = await mkdtemp(at('tmp-'));
+    const { call, pid } = startDriver(t, line, { TMPDIR: scratch });
+    await runScenarios(t, call);
+    const count = async (): Promise<number> => (await processesWith(`TMPDIR=${scratch}`)).length;
+    assert.equal(await count(), 2);
+    process.kill(-pid, 'SIGKILL');
+    await eventually('the end of the cluster', async () => (await count()) === 0 || undefined, WAIT);
+    assert.deepEqual(await readdir(scratch), []);
+  });
+
+  test(`${language} explains a missing or unsuitable program`, TIMEOUT, async (t) => {
+    for (const [name, message] of Object.entries({
+      absent: /^cannot run the program: .*absent.*\nUnpack the archive .* KEELSON_BIN/,
+      old: /old is too old, or failed to start\nUnpack the archive .*exit status 2\nkeelson: unknown command/s,
+      future: /^release 9.0.0 does not serve the control interface v1/,
+    }))
+      await assert.rejects(startDriver(t, line, { KEELSON_BIN: at(name) }).call('start'), { message });
+  });
+}
+
+test("the manual's Go tests pass with controller-runtime, on a cluster and on envtest", TIMEOUT, async () => {
+  const source = await readFile('test/conformance/go/test-client/manual_test.go', 'utf8');
+  for (const example of await examplesOf('docs/testing/go.md', 'go')) assert.ok(source.includes(example), example);
+  await output(run(at('keelson'), ['envtest', '--allow-faults', '--dir', at('assets')], WAIT));
+  const env = {
+    ...ENV,
+    KUBEBUILDER_ASSETS: at('assets'),
+    KUBEBUILDER_CONTROLPLANE_START_TIMEOUT: '2m',
+    KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT: '2m',
+    XDG_CACHE_HOME: at('cache'),
+  };
+  const { code, stdout, stderr } = await run(go, [], { ...WAIT, env });
+  assert.equal(code, 0, stdout + stderr);
+});
+
+test("the manual's Python test passes with the official client", TIMEOUT, async () => {
+  await writeFile(at('test_manual.py'), (await examplesOf('docs/testing/python.md', 'python')).join('\n'));
+  const libraries = await output(run(python, ['-c', 'import site; print(site.getsitepackages()[0], end="")']));
+  const env = { ...ENV, PYTHONPATH: `${ENV.PYTHONPATH}:${libraries}` };
+  const args = ['-m', 'pytest', '--strict-markers', 'test_manual.py'];
+  const { code, stdout, stderr } = await run('python3', args, { ...WAIT, env, cwd: folder.path });
+  assert.equal(code, 0, stdout + stderr);
+});
