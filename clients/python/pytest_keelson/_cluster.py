@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._control import Control
 from ._faults import Faults
-from ._process import run_program
+from ._process import Process
 from ._types import ClusterOptions, StrPath
 
 if TYPE_CHECKING:
@@ -24,9 +23,13 @@ def start_cluster(**options: Unpack[ClusterOptions]) -> Cluster:
 
     It runs the program named by $KEELSON_BIN, or else ``keelson`` from the PATH or /usr/local/bin.
     """
-    with ExitStack() as running:
-        control = running.enter_context(run_program())
-        return Cluster(control, control.call("start", **options), running.pop_all())
+    process = Process()
+    try:
+        control = process.connect()
+        return Cluster(control, control.call("start", **options), process)
+    except BaseException:
+        process.stop()
+        raise
 
 
 class Cluster:
@@ -41,9 +44,9 @@ class Cluster:
         faults: Injects faults, and records requests.
     """
 
-    def __init__(self, control: Control, result: Mapping[str, Any], running: ExitStack) -> None:
+    def __init__(self, control: Control, result: Mapping[str, Any], process: Process) -> None:
         self._control = control
-        self._running = running
+        self._process = process
         self.kubeconfig: str = result["kubeconfig"]
         self.balancer_url: str = result["balancerUrl"]
         self.urls: list[str] = result["urls"]
@@ -101,7 +104,7 @@ class Cluster:
 
     def stop(self) -> None:
         """Stop the cluster and remove its temporary files. Further calls do nothing."""
-        self._running.close()
+        self._process.stop()
 
     def __enter__(self) -> Self:
         return self

@@ -5,9 +5,6 @@ import shutil
 import subprocess
 import tempfile
 import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
-from typing import IO
 
 from ._control import Control, KeelsonError
 
@@ -24,53 +21,57 @@ HOW_TO_INSTALL = (
 )
 
 
-@contextmanager
-def run_program() -> Iterator[Control]:
-    """Run ``keelson test-cluster``. It exits when its input closes, and thus with this process at the latest."""
-    program = os.environ.get("KEELSON_BIN") or shutil.which("keelson") or shutil.which(ARCHIVE_PROGRAM) or "keelson"
-    with tempfile.TemporaryFile("w+", errors="replace") as stderr:
-        process = _spawn(program, stderr)
+class Process:
+    """A running ``keelson test-cluster``. It exits when its input closes, and thus with this process at the latest."""
+
+    def __init__(self) -> None:
+        self._program = _find_program()
+        self._stderr = tempfile.TemporaryFile("w+", errors="replace")  # noqa: SIM115 (stop closes it)
         try:
-            if announced := _read_line(process):
-                yield Control(announced)
+            self._child = subprocess.Popen(
+                [self._program, "test-cluster"],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=self._stderr,
+                # The program can then remove its files after a signal to the test's whole process group.
+                start_new_session=True,
+            )
+        except OSError as error:
+            self._stderr.close()
+            raise KeelsonError(f"cannot run the program: {error}\n{HOW_TO_INSTALL}") from None
+
+    def connect(self) -> Control:
+        """Read the address of the control interface."""
+        assert self._child.stdout is not None
+        deadline = threading.Timer(TIMEOUT_SECONDS, self._child.kill)
+        deadline.start()
+        try:
+            announced = self._child.stdout.readline()
         finally:
-            _stop(process)
-        stderr.seek(0)
-        ending = f"{program} test-cluster: exit status {process.returncode}\n{stderr.read()}".strip()
-    if not announced:
-        raise KeelsonError(f"{program} is too old, or failed to start\n{HOW_TO_INSTALL}\n{ending}")
-    if process.returncode != 0:
-        raise KeelsonError(ending)
+            deadline.cancel()
+        if not announced:
+            raise KeelsonError(f"{self._program} is too old, or failed to start\n{HOW_TO_INSTALL}\n{self._end()}")
+        return Control(announced)
+
+    def stop(self) -> None:
+        """Stop the program, and raise KeelsonError with its output if it has failed. Further calls do nothing."""
+        if self._stderr.closed:
+            return
+        report = self._end()
+        if self._child.returncode != 0:
+            raise KeelsonError(report)
+
+    def _end(self) -> str:
+        try:
+            # Closing the input is not enough while a forked process, as of multiprocessing, has it open too.
+            self._child.communicate(b"\n", timeout=TIMEOUT_SECONDS)
+        except subprocess.TimeoutExpired:
+            self._child.kill()
+            self._child.wait()
+        with self._stderr as stderr:
+            stderr.seek(0)
+            return f"{self._program} test-cluster: exit status {self._child.returncode}\n{stderr.read()}".strip()
 
 
-def _spawn(program: str, stderr: IO[str]) -> subprocess.Popen[bytes]:
-    try:
-        return subprocess.Popen(
-            [program, "test-cluster"],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=stderr,
-            # The program can then remove its files after a signal to the test's whole process group.
-            start_new_session=True,
-        )
-    except OSError as error:
-        raise KeelsonError(f"cannot run the program: {error}\n{HOW_TO_INSTALL}") from None
-
-
-def _read_line(process: subprocess.Popen[bytes]) -> bytes:
-    assert process.stdout is not None
-    deadline = threading.Timer(TIMEOUT_SECONDS, process.kill)
-    deadline.start()
-    try:
-        return process.stdout.readline()
-    finally:
-        deadline.cancel()
-
-
-def _stop(process: subprocess.Popen[bytes]) -> None:
-    try:
-        # Closing the input is not enough while a forked process, as of multiprocessing, has it open too.
-        process.communicate(b"\n", timeout=TIMEOUT_SECONDS)
-    except subprocess.TimeoutExpired:
-        process.kill()
-        process.wait()
+def _find_program() -> str:
+    return os.environ.get("KEELSON_BIN") or shutil.which("keelson") or shutil.which(ARCHIVE_PROGRAM) or "keelson"

@@ -23,7 +23,6 @@ def keelson_options() -> ClusterOptions:
 @pytest.fixture
 def keelson(request: pytest.FixtureRequest, keelson_options: ClusterOptions) -> Iterator[Cluster]:
     """A new cluster for this test. ``keelson`` markers override ``keelson_options``, and the closest one wins."""
-    __tracebackhide__ = True
     options = keelson_options.copy()
     for marker in reversed(list(request.node.iter_markers("keelson"))):
         if marker.args:
