@@ -78,13 +78,19 @@ async function startServers(t: TestContext, flag: string, parent: readonly strin
     `--data-dir=${join(folder, 'k8s_test_framework_1')}`,
     `--advertise-client-urls=${url}`,
     `--listen-client-urls=${url}`,
-    `--listen-peer-urls=http://127.0.0.1:${peer}`,
+    `--listen-peer-urls=http://localhost:${peer}`,
+    '--unsafe-no-fsync=true',
   ]);
   await launch('kube-apiserver', /wrote a kubeconfig/, [
     `--etcd-servers=${url}`,
     `--cert-dir=${folder}`,
     '--bind-address=127.0.0.1',
     `--secure-port=${secure}`,
+    '--allow-privileged=true',
+    '--authorization-mode=RBAC',
+    '--disable-admission-plugins=ServiceAccount',
+    '--insecure-port=0', // envtest passes it where --help has it
+    '--service-cluster-ip-range=10.0.0.0/24',
   ]);
   const kubeconfig = join(folder, 'admin.kubeconfig');
   const awaitStatus = (status: number, path: string) =>
@@ -100,7 +106,7 @@ async function startServers(t: TestContext, flag: string, parent: readonly strin
 }
 
 test('with --controllers, a namespace that has a claim can be deleted', { timeout: 120_000 }, async (t) => {
-  const { kubeconfig, awaitStatus } = await startServers(t, '--controllers');
+  const { programs, kubeconfig, awaitStatus } = await startServers(t, '--controllers');
   assert.equal((await ask(kubeconfig, 'GET', '/keelson/control')).status, 404);
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   for (const [path, body] of [
@@ -110,6 +116,7 @@ test('with --controllers, a namespace that has a claim can be deleted', { timeou
     assert.equal((await send(kubeconfig, { method: 'POST', path, body })).status, 201);
   assert.equal((await ask(kubeconfig, 'DELETE', '/api/v1/namespaces/shop')).status, 200);
   await awaitStatus(404, '/api/v1/namespaces/shop');
+  for (const program of programs.toReversed()) assert.equal(await program.stop(), 0, program.errors());
 });
 
 test('with --allow-faults, an administrator controls servers that exit with their test', {
@@ -145,6 +152,11 @@ test('with --allow-faults, an administrator controls servers that exit with thei
   });
   const { creationTimestamp } = created.body['metadata'] as { creationTimestamp: string };
   assert.ok(Date.parse(creationTimestamp) > beforeMs + 110_000, creationTimestamp);
+
+  // Without --controllers, a deleted namespace stays, as it does without a kube-controller-manager.
+  assert.equal((await ask(kubeconfig, 'DELETE', '/api/v1/namespaces/a')).status, 200);
+  await callControl(address, 'advance', { ms: 30_000 });
+  assert.equal((await ask(kubeconfig, 'GET', '/api/v1/namespaces/a')).status, 200);
 
   const servers = programs.map((program) => Number.parseInt(program.output(), 10));
   await Promise.all(programs.map((program) => program.stop('SIGKILL')));

@@ -8,6 +8,7 @@ import { shellWord } from '../../../base/shell-word.ts';
 import { VERSION } from '../../../base/version.ts';
 import { clientAt, KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { eventually, output, readProc, run, start } from '../../kit/process.ts';
+import { variants } from '../../kit/variants.ts';
 import { goTests } from '../go/programs.ts';
 import { javaScriptDriver } from './driver.ts';
 import { type Call, MISTAKES, OPTIONS, SCENARIOS } from './scenarios.ts';
@@ -17,7 +18,8 @@ const TIMEOUT = { timeout: 600_000 };
 const folder = await temporaryFolder();
 after(() => folder.remove());
 const at = (name: string): string => join(folder.path, name);
-const ENV = { KEELSON_BIN: at('keelson'), PYTHONPATH: at('site'), PYTHONDONTWRITEBYTECODE: '1' };
+const WHEEL = at(`pytest_keelson-${VERSION}-py3-none-any.whl`);
+const ENV = { KEELSON_BIN: at('keelson'), PYTHONPATH: WHEEL, PYTHONDONTWRITEBYTECODE: '1' };
 const python = clientAt('pypi/bin/python');
 const go = await goTests('test-client');
 const DRIVERS = { Go: [go, 'drive'], Python: [python, 'test/conformance/test-clients/driver.py'] } as const;
@@ -30,8 +32,6 @@ before(async () => {
   await writeScript('future', `echo '{"versions": ["v9"], "keelson": "9.0.0"}'`);
   const { writeWheel } = await import(pathToFileURL(resolve('tools/package/wheel.mjs')).href);
   writeWheel(folder.path);
-  const wheel = at(`pytest_keelson-${VERSION}-py3-none-any.whl`);
-  await output(run(python, ['-m', 'pip', 'install', '--no-index', '--no-deps', '--target', at('site'), wheel], WAIT));
 });
 
 async function runScenarios(t: TestContext, call: Call): Promise<void> {
@@ -94,7 +94,7 @@ for (const [language, line] of Object.entries(DRIVERS)) {
   });
 }
 
-test("the manual's Go tests pass with controller-runtime, on a cluster and on envtest", TIMEOUT, async () => {
+test("the manual's Go tests pass with controller-runtime", TIMEOUT, async () => {
   const source = await readFile('test/conformance/go/test-client/manual_test.go', 'utf8');
   for (const example of await examplesOf('docs/testing/go.md', 'go')) assert.ok(source.includes(example), example);
   await output(run(at('keelson'), ['envtest', '--allow-faults', '--dir', at('assets')], WAIT));
@@ -105,14 +105,16 @@ test("the manual's Go tests pass with controller-runtime, on a cluster and on en
     KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT: '2m',
     XDG_CACHE_HOME: at('cache'),
   };
-  const { code, stdout, stderr } = await run(go, [], { ...WAIT, env });
+  const names = variants(['TestOperatorOnEnvtest', 'TestOperatorSurvivesFaults']);
+  const { code, stdout, stderr } = await run(go, ['-test.v', `-test.run=${names.join('|')}`], { ...WAIT, env });
   assert.equal(code, 0, stdout + stderr);
+  for (const name of names) assert.ok(stdout.includes(`--- PASS: ${name} `), stdout);
 });
 
 test("the manual's Python test passes with the official client", TIMEOUT, async () => {
   await writeFile(at('test_manual.py'), (await examplesOf('docs/testing/python.md', 'python')).join('\n'));
   const libraries = await output(run(python, ['-c', 'import site; print(site.getsitepackages()[0], end="")']));
-  const env = { ...ENV, PYTHONPATH: `${ENV.PYTHONPATH}:${libraries}` };
+  const env = { ...ENV, PYTHONPATH: `${WHEEL}:${libraries}` };
   const args = ['-m', 'pytest', '--strict-markers', 'test_manual.py'];
   const { code, stdout, stderr } = await run('python3', args, { ...WAIT, env, cwd: folder.path });
   assert.equal(code, 0, stdout + stderr);
