@@ -21,6 +21,7 @@ import { checkForkFlags, defaultFlagsOf, loadImage, settledRevision } from '../s
 import { readFork } from '../server/fork/sources.ts';
 import type { Logger } from '../server/process/log.ts';
 import { machinesWithFaults } from './faults/instances.ts';
+import { foundMember, type InitialState } from './initial-state.ts';
 import type {
   Cluster,
   ClusterOptions,
@@ -45,13 +46,14 @@ const HOST = '127.0.0.1';
 
 /**
  * Starts a cluster in this process; see keelson.d.ts. Errors: TypeError and UsageError for invalid options, and system
- * errors. `hooks` and `read`, a fork's source that was read earlier, are for Keelson's commands, and are not part of
- * the package's interface.
+ * errors. `hooks`, `read`, a fork's source that was read earlier, and `initial` are for Keelson's commands, and are not
+ * part of the package's interface.
  */
 export async function startCluster(
   options: ClusterOptions = {},
   hooks: InterceptorHooks = {},
   read?: ForkImage,
+  initial?: InitialState,
 ): Promise<Cluster> {
   checkOptions(options);
   const { fork, flags = {} } = options;
@@ -63,13 +65,19 @@ export async function startCluster(
   const directory = await workDirectory(options.dataDir);
   const cluster = new EmbeddedCluster(options, directory);
   try {
-    await cluster.start(options.members ?? 1, settings, { hooks, image });
+    await cluster.start(options.members ?? 1, settings, { hooks, image, initial });
     if (manifests.length > 0) await cluster.apply(manifests);
     return cluster;
   } catch (error) {
     await cluster.stop();
     throw error;
   }
+}
+
+interface StartOptions {
+  readonly hooks: InterceptorHooks;
+  readonly image: ForkImage | undefined;
+  readonly initial: InitialState | undefined;
 }
 
 interface WorkDirectory {
@@ -160,11 +168,7 @@ class EmbeddedCluster implements Cluster {
     return this.#fork;
   }
 
-  async start(
-    count: number,
-    settings: Settings,
-    { hooks, image }: { readonly hooks: InterceptorHooks; readonly image: ForkImage | undefined },
-  ): Promise<void> {
+  async start(count: number, settings: Settings, { hooks, image, initial }: StartOptions): Promise<void> {
     const { path, isKept } = this.#directory;
     const names = Array.from({ length: count }, (_, i) => `member-${i + 1}`);
     const network = createMemoryNetwork();
@@ -196,6 +200,7 @@ class EmbeddedCluster implements Cluster {
         },
       }),
     );
+    if (initial !== undefined) for (const { place } of machines) await foundMember(place, names, initial);
     if (this.#options.faults === true) {
       const made = machinesWithFaults(machines, { network, servers: this.#servers, directory: path, hooks });
       [this.#machines, this.#injector] = [made.machines, made.injector];

@@ -10,11 +10,11 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
-import { RESTORING } from '../../member/start/restored-directory.ts';
-import { restoreConfig, restoreIo } from '../../server/archive/snapshot-restore.ts';
+import { restoreIo } from '../../server/archive/snapshot-restore.ts';
 import type { RunningMember } from '../../server/member/run.ts';
+import { forRestore, restoreConfigOf } from '../initial-state.ts';
 import { EmbeddedMachine, type MachineOptions, type Running } from '../machine.ts';
-import { type MemberPlace, memoryOfMember, peerUrl } from '../member.ts';
+import { memoryOfMember } from '../member.ts';
 import { Gate } from './gate.ts';
 import type { CuttableNetwork } from './network.ts';
 
@@ -122,16 +122,8 @@ export class EmbeddedInstance implements Instance {
     else place.memory = memoryOfMember();
     await place.memory?.disk.writeFileAtomically(path, await readFile(file));
     const options = { bumpRevision, dropAuth: false, skipHashCheck: false };
-    const config = restoreConfig({
-      ...options,
-      name: place.name,
-      dataDir: place.dataDir,
-      advertisePeerUrls: [peerUrl(place.name)],
-      initialCluster: names.map((name) => ({ name, peerUrls: [peerUrl(name)] })),
-      initialClusterToken: 'embedded',
-    });
     await restoreEtcdFile(
-      config,
+      restoreConfigOf(place, names),
       { ...restoreIo(), ...(place.memory && forRestore(place.memory)), freeDiskBytes: (at) => this.#freeDiskBytes(at) },
       { ...options, path },
     );
@@ -197,19 +189,4 @@ export class EmbeddedInstance implements Instance {
     if (this.#frozen === undefined) run();
     else this.#frozen.deferred.push(run);
   }
-}
-
-type Memory = NonNullable<MemberPlace['memory']>;
-
-/** A restore ends by moving its directory. Backends in memory would not move along, so they start in their final place. */
-function forRestore({ disk, backends }: Memory): Memory {
-  const final = (path: string): string => path.replace(`/${RESTORING}/`, '/');
-  return {
-    disk,
-    backends: {
-      open: (path, order) => backends.open(final(path), order),
-      remove: (path) => backends.remove(final(path)),
-      rename: (from, to) => backends.rename(final(from), final(to)),
-    },
-  };
 }
