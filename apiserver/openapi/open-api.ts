@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { RemoteDocumentSource } from '../aggregation/remote-version.ts';
 import { type DocumentResponse, matches } from '../discovery/discovery.ts';
@@ -144,7 +145,8 @@ export class OpenApi {
     }, encodeV3);
     // The documents of custom resources are built on demand, because there may be thousands.
     const etag = once(function* () {
-      return (isList(source) ? yield* customTag(source, info) : undefined) ?? (yield* encoded.json()).etag;
+      if (!isList(source)) return (yield* encoded.json()).etag;
+      return (yield* customTag(source, info)) ?? (yield* builtInTag(source, info, encoded));
     });
     const document = { ...encoded, etag };
     this.#documents.set(name, { source, document });
@@ -219,6 +221,28 @@ function* customTag(definitions: readonly ResourceDefinition[], info: DocumentIn
     facts.push([rest, Object.keys(fieldSelectors), tag]);
   }
   return tagOf(writeJson([{ title: info.title, version: info.version }, facts]));
+}
+
+/** By the digest of a document's inputs. Tests start many servers in one process, and the index needs every ETag. */
+const builtInTags = new BoundedMap<string>(256 * 1024);
+
+/** The ETag of a document of built-in kinds, whose schemas follow from the features. */
+function* builtInTag(
+  definitions: readonly ResourceDefinition[],
+  info: DocumentInfo,
+  document: EncodedDocument,
+): Steps<string> {
+  const resources = definitions.map(({ group, version, plural, verbs, subresources }) => [
+    group,
+    version,
+    plural,
+    verbs,
+    subresources.map(({ name }) => name),
+  ]);
+  const key = tagOf(JSON.stringify([info, resources]));
+  const tag = builtInTags.get(key) ?? (yield* document.json()).etag;
+  builtInTags.set(key, tag);
+  return tag;
 }
 
 function reply(
