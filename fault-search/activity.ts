@@ -12,9 +12,10 @@ import {
   resourceOf,
   WORKLOAD_USER,
 } from './requests.ts';
-import { differingPaths, type Entry, ETCD_KEY, isLock, type Json, titleOf, valueAt } from './state/entry.ts';
+import { differingPaths, type Entry, ETCD_KEY, isLock, type Json, textAt, titleOf, valueAt } from './state/entry.ts';
 import { comparedPart, type IgnoreRule } from './state/ignore.ts';
 import { withoutTimes } from './state/normalize.ts';
+import { type Creation, creationOf } from './state/repeated-work.ts';
 import type { Timeline } from './timeline.ts';
 
 /** Follows the changes and requests of one run: it knows how long the cluster has been idle, and fills the timeline. */
@@ -29,6 +30,7 @@ export class Activity {
   lastChange: { readonly entry: Entry; readonly text: string } | undefined;
   /** The fields that this run has found to change on a timer. */
   readonly heartbeats: Heartbeat[] = [];
+  readonly creations: Creation[] = [];
   /** The effective writes, which faults can be aimed at. */
   writes: Trigger[] = [];
   /** The program's first read of each object and collection in each step. */
@@ -39,6 +41,8 @@ export class Activity {
   readonly #ignore: IgnoreRule[];
   /** The revision of the last change, by `namespace/name` and kind. The name '' stands for any object. */
   readonly #changedAt = new Map<string, Map<string, number>>();
+  /** The UIDs of deleted objects. */
+  readonly #deleted = new Set<string>();
   readonly #locks = new Set<string>();
   /** The objects in `reads`, by step, verb and resource. */
   readonly #readObjects = new Map<string, Set<string>>();
@@ -116,6 +120,9 @@ export class Activity {
       .map((path) => path.join('.'))
       .filter((path) => !BOOKKEEPING.test(path));
     if (paths.length === 0) return;
+    if (after === undefined) this.#deleted.add(textAt(entry.body, 'metadata', 'uid'));
+    const creation = before === undefined ? creationOf(entry, this.step, this.#deleted) : undefined;
+    if (creation !== undefined) this.creations.push(creation);
     for (const path of paths) this.#repetitions.note(entry, path, this.#now());
     // The key of a custom resource has its plural, which may be irregular.
     const type = /^\/registry\/[^/]*\.[^/]*\/([^/]+)/.exec(entry.key)?.[1] ?? entry.kind;

@@ -4,7 +4,7 @@ import { type Finding, isPermanent, overlap } from './finding.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Oracle } from './oracle.ts';
 import { reduce } from './reduce.ts';
-import type { TrialResult } from './trial.ts';
+import type { TrialResult } from './trial/types.ts';
 import type { Failure } from './verdict.ts';
 
 type Runner = Pick<Oracle, 'jobs' | 'waits' | 'run' | 'control'>;

@@ -14,7 +14,7 @@ export interface WaitOptions {
   /** Returns the length of a wait in the current step. */
   readonly lengthMs: () => number;
   /** Called whenever findings are still there. Reports whether they are worth waiting for. */
-  readonly onDivergence: (findings: readonly Finding[]) => boolean;
+  readonly onDivergence: (findings: readonly Finding[]) => boolean | Promise<boolean>;
   /** Called when they are gone. */
   readonly onConvergence: (repair: Repair | undefined) => void;
   /** Called with true when the run starts to do nothing but wait, and with false when that ends. */
@@ -51,7 +51,7 @@ export class ConvergenceWait {
     if (this.#divergence?.faults !== faults)
       this.#divergence = { findings, faults, sinceMs: timeline.clock.nowForSleeper() - activity.idleMs };
     const divergence = this.#divergence;
-    if (this.#isOver(divergence) || !onDivergence(findings)) return false;
+    if (this.#isOver(divergence) || !(await onDivergence(findings))) return false;
     if (hasChanged()) return true;
     onIdle(true);
     try {

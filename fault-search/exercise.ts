@@ -1,8 +1,8 @@
 import { counted } from '../base/counted.ts';
 import { CannotTest } from './finding.ts';
 import type { Settings } from './settings.ts';
-import type { Line, Timeline } from './timeline.ts';
-import type { TrialResult } from './trial.ts';
+import type { Line, TimelineRecord } from './timeline.ts';
+import type { TrialResult } from './trial/types.ts';
 import { type StepSummary, seconds } from './verdict.ts';
 
 /** An error as klog, zap, slog and logrus print it. */
@@ -46,7 +46,7 @@ export function describeStep({ step, durationMs, writes, error }: StepSummary): 
 }
 
 /** Returns lines about the program's last error in a run's last step, which may explain why a command failed. */
-export function describeLastError({ lines }: Timeline): readonly string[] {
+export function describeLastError({ lines }: TimelineRecord): readonly string[] {
   const error = lines.slice(lines.findLastIndex(({ kind }) => kind === 'step')).findLast(isError);
   return error === undefined ? [] : explain(`the program's last error: ${error.text}`);
 }

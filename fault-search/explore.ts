@@ -45,6 +45,36 @@ export function systematicRuns(
   return ranked.sort((a, b) => a.rank - b.rank).map(({ run }) => run);
 }
 
+/**
+ * Moves faults of later runs into the steps that earlier runs leave free, because a run costs about the same with one
+ * fault as with one in each step.
+ */
+export function filledRuns(runs: readonly (readonly Fault[])[]): readonly (readonly Fault[])[] {
+  const left = new Set(runs.flat());
+  return runs.flatMap((planned) => {
+    const run = planned.filter((fault) => left.delete(fault));
+    if (run.length === 0) return [];
+    for (const fault of left)
+      if (run.every((other) => canShareRun(fault, other)) && fits(run, fault)) {
+        run.push(fault);
+        left.delete(fault);
+      }
+    return [run.sort((a, b) => stepOf(a) - stepOf(b))];
+  });
+}
+
+/** Returns the step in which a fault takes effect. A stale list follows all steps. */
+export const stepOf = ({ kind, at }: Fault): number => (kind === 'stale-list' ? Infinity : at.step);
+
+function canShareRun(a: Fault, b: Fault): boolean {
+  const staysApart = (one: Fault): boolean =>
+    'through' in one || ['lose-lease', 'freeze', 'control-plane'].includes(one.kind);
+  if (stepOf(a) === stepOf(b) || staysApart(a) || staysApart(b)) return false;
+  const [earlier, later] = stepOf(a) < stepOf(b) ? [a, b] : [b, a];
+  // A restart would clear what another fault has left in the program's memory, before later steps show it.
+  return later.kind !== 'kill' || earlier.kind === 'kill';
+}
+
 /** Yields runs of two to four faults without end, unless there are no faults. A seed determines the sequence. */
 export function* randomRuns(trace: Trace, groups: readonly FaultGroup[], seed: number): Generator<readonly Fault[]> {
   const random = new Prng(seed);

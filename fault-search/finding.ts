@@ -10,6 +10,7 @@ const DIFFERENCES = [
 ] as const;
 export const FINDING_KINDS = [
   ...DIFFERENCES,
+  'repeated',
   'varies',
   'exited',
   'never-settles',
@@ -42,7 +43,8 @@ export const warningIf = (isWarning: boolean, finding: Finding): Finding =>
 export const isDifference = ({ kind }: Finding): boolean => DIFFERENCES.some((one) => one === kind);
 
 /** Reports whether a finding is about the past, so that no wait can repair it. */
-export const isPermanent = ({ kind }: Finding): boolean => kind === 'deleted' || kind === 'two-leaders';
+export const isPermanent = ({ kind }: Finding): boolean =>
+  kind === 'deleted' || kind === 'repeated' || kind === 'two-leaders';
 
 /** Returns the name of a finding, as `--accept` takes it. That of a difference includes its fields. */
 export const nameOf = ({ kind, subject, text }: Finding): string =>

@@ -2,24 +2,25 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../base/assert.ts';
-import { messageOf } from '../base/error-message.ts';
 import type { Cluster } from '../embed/keelson.d.ts';
 import { startCluster } from '../embed/start-cluster.ts';
 import type { InterceptorHooks } from '../fault-injection/api-interceptor.ts';
 import type { Faults } from '../fault-injection/types.d.ts';
 import { freePorts } from '../io/node/free-ports.ts';
 import { Activity } from './activity.ts';
-import { CannotTest, type Finding } from './finding.ts';
+import type { Finding } from './finding.ts';
 import { Leadership } from './leadership.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { Observer } from './observer.ts';
 import { type ExecScript, scriptedExec } from './pod/exec.ts';
 import { Installation } from './pod/installation.ts';
 import { PROGRAM_NODE } from './pod/release.ts';
+import { cannotStart } from './prepare.ts';
 import { ProcessGroup } from './process-group.ts';
 import { Redactor } from './redact.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
 import type { Settings } from './settings.ts';
+import { firstRevision } from './state/revisions.ts';
 import { Timeline } from './timeline.ts';
 
 /** Makes the program an administrator. Unlike `system:masters`, its group is subject to priority and fairness. */
@@ -59,7 +60,7 @@ export class Fixture {
 
   /** Errors: CannotTest if the manifests or the API server's flags are rejected. */
   static async start(settings: Settings, members: number, signal: AbortSignal): Promise<Fixture> {
-    const { nodes, manifests, apiServerFlags: flags, deploy, exec } = settings;
+    const { nodes, manifests, apiServerFlags: flags, deploy, exec, prepared } = settings;
     const release = await deploy?.release();
     const image = await settings.fork?.();
     let fixture: Fixture | undefined;
@@ -74,13 +75,12 @@ export class Fixture {
         settings.note('a call of pods/exec failed, because no container runs; --exec scripts the responses'),
       ),
     };
-    const cluster = await startCluster({ members, nodes, manifests, flags, faults: true }, hooks, image).catch(
-      (error: unknown) => {
-        throw new CannotTest(`the cluster did not start: ${messageOf(error)}`);
-      },
-    );
+    const options = { members, nodes, manifests: prepared ? [] : manifests, flags, faults: true };
+    const initial = { revision: firstRevision(), rows: prepared?.rows ?? [] };
+    const cluster = await startCluster(options, hooks, image, initial).catch(cannotStart);
     fixture = new Fixture(settings, cluster, signal);
     try {
+      if (prepared !== undefined) await cluster.apply(prepared.manifests).catch(cannotStart);
       if (needsBinding(settings)) await cluster.apply(PROGRAM_BINDING);
       if (deploy && release) fixture.installation = new Installation(fixture, release, deploy.isolation);
       if (deploy && image?.nodes.every(({ name }) => name !== PROGRAM_NODE.metadata.name))

@@ -123,9 +123,10 @@ export const CHAOS_SESSION_FLAGS = {
     type: 'integer',
     min: 1,
     max: 64,
-    help: 'maximum number of parallel runs (default: 6 per core, up to 16; 1 if they may share ports or state)',
+    help: 'maximum number of parallel runs (default: 6 per core, up to 24; 1 if they may share ports or state)',
     group: 'The search',
   },
+  'require-complete': { type: 'switch', help: 'exit with code 2 if the verdict is INCOMPLETE', group: 'Results' },
   'report-dir': {
     type: 'directory',
     default: 'chaos-report',

@@ -1,5 +1,6 @@
 import { messageOf } from '../base/error-message.ts';
 import type { ClientFault, InjectedFault, RecordedRequest } from '../fault-injection/types.d.ts';
+import { stepOf } from './explore.ts';
 import { describeFault, type Fault } from './fault.ts';
 import type { FaultContext, Moment } from './fault-context.ts';
 import type { Fixture } from './fixture.ts';
@@ -137,7 +138,7 @@ export class Injector {
     return {
       fixture: this.#fixture,
       frozen: this.frozen,
-      at: (moment, work) => void this.#hooks.add({ moment, work, step: fault.at.step }),
+      at: (moment, work) => void this.#hooks.add({ moment, work, step: stepOf(fault) }),
       background: (work, spansSteps) => this.#background(work, spansSteps),
       expectExits: (isExpected) => void this.#expectedExits.push(isExpected),
       aimAtAll: (fault: ClientFault, onFired): Promise<InjectedFault[]> =>

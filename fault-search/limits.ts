@@ -44,19 +44,28 @@ export const RUNNER_LIMITS = {
   watchBreaks: 2,
   /** Runs in which a fault may fail to occur before it is left untried. */
   chances: 2,
+  /** A search is incomplete if it could not test more than this share of the chosen faults. */
+  maxUntestableShare: 0.2,
   /** The search pauses while this many runs await a repair or confirmation, or any do and memory is this short. */
   maxSuspects: 24,
   minFreeBytes: 512 * 2 ** 20,
   /** Distinct warnings that a search keeps. */
   maxWarnings: 1000,
+  /** Memory of a thread for the parsed objects that its runs share. */
+  sharedEntryBytes: 64 * 2 ** 20,
   /** Random values per step whose copies are compared. */
   maxRandomValues: 1000,
-  /** Default number of runs at a time. All their clusters share one thread. */
+  /** Default number of runs at a time. */
   jobsPerCore: 6,
-  defaultJobs: 16,
-  /** A further run starts only after an interval in which that thread was busy for less than this share. */
+  defaultJobs: 24,
+  /** A further run starts only after an interval in which a thread was busy for less than this share. */
   maxUtilization: 0.8,
   admissionMs: 400,
+  /** With fewer idle cores than this, all threads together count as one. */
+  minIdleCores: 0.2,
+  /** A further thread starts once this much CPU time has gone unused, if each can then have this many runs. */
+  threadCostMs: 4000,
+  minJobsPerThread: 4,
   /** Baseline runs before the first fault, if that many can run at once, and corrections of their result. */
   baselineRuns: 3,
   baselineCorrections: 5,

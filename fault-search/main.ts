@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { counted } from '../base/counted.ts';
 import { messageOf } from '../base/error-message.ts';
 import { type Given, givenOf } from '../config/flag.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
+import { conclude, INTERRUPTED, TIMED_OUT } from './conclusion.ts';
 import { FAULT_GROUPS } from './explore.ts';
 import { CannotTest, FINDING_KINDS } from './finding.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from './flags.ts';
@@ -19,12 +19,14 @@ import { positiveMs, type Settings, settingsOf, type TestDefinition } from './se
 import { withShortDelays } from './simulation.ts';
 import { glob } from './state/ignore.ts';
 import { Timeline } from './timeline.ts';
-import { seconds, type Verdict } from './verdict.ts';
+import type { Verdict } from './verdict.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
 export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchReport> {
   const options = searchOptions(parseFlags(CHAOS_SEARCH_FLAGS, givenOf(CHAOS_SEARCH_FLAGS, flags)));
-  return session({ command: 'run', test }, flags, (search) => search.explore(options));
+  // Checks run only at the end, when one kind of fault may have hidden the effect of another.
+  const mixesKinds = !test.flags.has('check');
+  return session({ command: 'run', test }, flags, (search) => search.explore({ ...options, mixesKinds }));
 }
 
 /** Runs `keelson chaos replay`. A `program` that is not empty replaces the file's. Errors: UsageError. */
@@ -76,7 +78,6 @@ function defaultJobs({ setup, check, deploy }: Settings): number {
 const progress = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-const [INTERRUPTED, TIMED_OUT] = [new Error('interrupted'), new Error('timed out')];
 
 /** Runs a search until it ends, its time is up or a signal arrives, and writes the reports in each case. */
 async function session(
@@ -98,7 +99,7 @@ async function session(
     const found = await withShortDelays(settings, (quick) => conduct(quick, work, options));
     // The report names its files as the user named the folder.
     return await writeReports(
-      { ...what, ...found },
+      { ...what, ...found, requiresComplete: flags.get('require-complete') },
       given.get('report-dir') ?? CHAOS_SESSION_FLAGS['report-dir'].default,
     );
   } finally {
@@ -111,7 +112,7 @@ async function conduct(
   settings: Settings,
   work: (search: Search) => Promise<void>,
   { jobs, signal, deadlineMs }: { readonly jobs: number; readonly signal: AbortSignal; readonly deadlineMs: number },
-): Promise<Omit<Verdict, 'command' | 'test'>> {
+): Promise<Omit<Verdict, 'command' | 'test' | 'requiresComplete'>> {
   const startMs = performance.now();
   const oracle = new Oracle(settings, { jobs, report: progress, signal });
   const search = new Search(oracle, progress, deadlineMs);
@@ -122,6 +123,7 @@ async function conduct(
     () => undefined,
     (thrown: unknown): unknown => (signal.aborted ? signal.reason : thrown),
   );
+  await oracle.close();
   const { undecided, unconfirmed, failures, warnings, ...results } = search.results;
   // With --strict, only baseline runs still have warnings.
   const findings = settings.isStrict ? warnings.map(({ finding }) => finding) : [];
@@ -133,11 +135,12 @@ async function conduct(
     warnings: settings.isStrict ? [] : warnings,
     unconfirmed: [...unconfirmed, ...undecided],
     baseline: oracle.steps,
-    coverage: search.plan?.coverage() ?? [],
     notCompared: oracle.notCompared,
     durationMs: performance.now() - startMs,
   };
-  return { ...found, ...conclusion(search, error, found) };
+  const planned = search.plan?.size ?? RUNNER_LIMITS.attempts;
+  const runsLeft = error === TIMED_OUT || search.isOutOfTime ? planned - found.runs.length : 0;
+  return { ...found, ...conclude(found, { error, undecided, runsLeft }) };
 }
 
 function createDirectory(path: string): void {
@@ -146,47 +149,4 @@ function createDirectory(path: string): void {
   } catch (error) {
     throw new UsageError(`--report-dir: cannot create ${path}: ${messageOf(error).split(', ')[0]}`);
   }
-}
-
-function conclusion(
-  { results, plan, isOutOfTime }: Search,
-  error: unknown,
-  found: Omit<Verdict, 'command' | 'test' | 'outcome' | 'summary'>,
-): Pick<Verdict, 'outcome' | 'summary'> {
-  const { runs, failures, warnings, unconfirmed, accepted, durationMs, coverage, repaired } = found;
-  const unclear = runs.filter(({ result }) => result === 'inconclusive');
-  const done = `${counted(runs.length, 'run')} with ${counted(runs.flatMap(({ faults }) => faults).length, 'fault')} in ${seconds(durationMs)}`;
-  if (failures.length > 0)
-    return { outcome: 'failed', summary: `${counted(failures.length, 'failure')} after ${done}` };
-  if (error === INTERRUPTED) return { outcome: 'interrupted', summary: `no failure in ${done}` };
-  if (error !== undefined && error !== TIMED_OUT) return { outcome: 'error', summary: messageOf(error) };
-  const [suspect] = results.undecided;
-  if (suspect !== undefined)
-    return {
-      outcome: 'error',
-      summary: `--timeout passed before a finding was repaired or confirmed: ${suspect.findings[0]?.text}`,
-    };
-  if (unclear.length === runs.length && (error === TIMED_OUT || runs.length > 0))
-    return {
-      outcome: 'error',
-      summary:
-        unclear[0] === undefined
-          ? '--timeout passed before the first run with faults was complete'
-          : `every run was inconclusive: ${unclear[0].text}`,
-    };
-  const tried = coverage.reduce((sum, group) => sum + group.tried, 0);
-  const all = tried + coverage.flatMap(({ untried }) => untried).length;
-  const planned = plan?.size ?? RUNNER_LIMITS.attempts;
-  const remarks = [
-    ...(all > 0 ? [`${tried} of ${counted(all, 'systematic fault')} tried`] : []),
-    ...(repaired[0] ? [`${repaired.length} repaired after up to ${seconds(repaired[0].afterMs)}`] : []),
-    ...(unconfirmed.length > 0 ? [`${unconfirmed.length} unconfirmed`] : []),
-    ...(warnings.length > 0 ? [counted(warnings.length, 'warning')] : []),
-    ...(accepted.length > 0 ? [counted(accepted.length, 'accepted finding')] : []),
-    ...(unclear.length > 0 ? [`${unclear.length} inconclusive`] : []),
-    ...(error === TIMED_OUT || (isOutOfTime && planned > runs.length)
-      ? [`--timeout left ${counted(planned - runs.length, 'run')} untried`]
-      : []),
-  ];
-  return { outcome: 'passed', summary: [`no failure in ${done}`, ...remarks].join('; ') };
 }

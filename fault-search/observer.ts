@@ -1,7 +1,9 @@
+import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { BoundedMap } from '../base/bounded-map.ts';
 import { connectKvClient } from '../etcd-client/grpc-client.ts';
 import type { KvClient, WatchStream } from '../etcd-client/kv-client.ts';
-import { decodeKeyValue, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../proto/gen/etcd.ts';
+import { decodeKeyValue, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST, type KeyValue } from '../proto/gen/etcd.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { withAllocated } from './state/assigned.ts';
 import { type Entry, entryOf, type Snapshot } from './state/entry.ts';
@@ -82,7 +84,7 @@ export class Observer {
   async #read(): Promise<Map<string, Entry>> {
     const { header, kvs } = await this.#kv.range({ ...EMPTY_RANGE_REQUEST, ...ALL_KEYS });
     this.#revision = header?.revision ?? 0;
-    const entries = kvs.flatMap((row) => entryOf(decodeKeyValue(row)) ?? []);
+    const entries = kvs.flatMap((row) => sharedEntryOf(decodeKeyValue(row)) ?? []);
     return new Map(entries.map((entry) => [entry.key, entry]));
   }
 
@@ -129,4 +131,19 @@ export class Observer {
     else this.#entries.set(key, after);
     if (before !== undefined || after !== undefined) this.#onChange({ before, after, revision: this.#revision });
   }
+}
+
+/** By key and digest of the value. */
+const parsed = new BoundedMap<Entry | undefined>(RUNNER_LIMITS.sharedEntryBytes);
+
+/** Runs start with the same large objects. If these share their body, they are parsed and normalized only once. */
+function sharedEntryOf(row: KeyValue): Entry | undefined {
+  const { key, value, createRevision, modRevision, lease } = row;
+  const id = `${key} ${createHash('sha256').update(value).digest('base64')}`;
+  const entry = parsed.derive(
+    id,
+    () => entryOf(row),
+    () => 4 * value.length,
+  );
+  return entry && { ...entry, createRevision, modRevision, lease };
 }

@@ -7,12 +7,14 @@ import type { Fault } from './fault.ts';
 import { CannotTest, type Finding, isDifference, nameOf } from './finding.ts';
 import { ruleOf } from './heartbeats.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { prepareState } from './prepare.ts';
 import { Redactor } from './redact.ts';
 import { type Reference, referenceOf } from './reference.ts';
 import type { Settings } from './settings.ts';
 import { titleOf } from './state/entry.ts';
 import { findUnusedRules } from './state/ignore.ts';
-import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
+import { Threads } from './threads/threads.ts';
+import type { TrialPlan, TrialResult } from './trial/types.ts';
 import { type StepSummary, seconds, type Warning } from './verdict.ts';
 
 export interface OracleOptions {
@@ -24,6 +26,8 @@ export interface OracleOptions {
 
 export interface RunOptions extends Pick<TrialPlan, 'last' | 'withdraws' | 'onDivergence' | 'onConvergence'> {
   readonly signal?: AbortSignal | undefined;
+  /** Called with a run that a busy machine has held up, before it is repeated. */
+  readonly onOverload?: (result: TrialResult) => void;
 }
 
 /** The lengths of the long waits. */
@@ -49,6 +53,7 @@ export class Oracle {
   /** By name. */
   readonly #warnings = new Map<string, Warning>();
   #settings: Settings;
+  #threads: Threads | undefined;
   #reference: Reference | undefined;
   #corrections = 0;
   #running = 0;
@@ -95,6 +100,9 @@ export class Oracle {
     this.#report(
       `baseline runs: each step ends after ${seconds(waitMs)} without a change, so they take over ${seconds((workload.length + 1) * waitMs)}`,
     );
+    // A fork may have other versions of the same CRDs, which the manifests must update.
+    const prepared = this.#settings.fork ? undefined : await prepareState(this.#settings);
+    this.#threads = new Threads({ ...this.#settings, prepared }, this.jobs);
     const problem = this.jobs > 1 ? await this.#recordTogether() : undefined;
     if (problem !== undefined) this.#report(`trying one run alone: ${problem}`);
     while (this.#baselineRuns.length < 2) this.#add([await this.run([])]);
@@ -109,8 +117,17 @@ export class Oracle {
     checkExercised(first, this.#settings);
   }
 
+  /** Reports after an interval whether there is CPU time for another run. */
+  async measureRoom(): Promise<boolean> {
+    return this.#threads?.measureRoom() ?? false;
+  }
+
+  async close(): Promise<void> {
+    await this.#threads?.close();
+  }
+
   /** Runs the test, twice if the first run is starved. Errors: CannotTest, and the reason of either signal. */
-  async run(faults: readonly Fault[], { signal, ...options }: RunOptions = {}): Promise<TrialResult> {
+  async run(faults: readonly Fault[], { signal, onOverload, ...options }: RunOptions = {}): Promise<TrialResult> {
     for (let chance = 1; ; chance++) {
       const result = await this.#runOnce({ ...options, faults }, signal);
       if (faults.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
@@ -119,7 +136,7 @@ export class Oracle {
         for (const warning of result.warnings) this.#noteWarning(warning);
         return result;
       }
-      options.onConvergence?.(undefined);
+      onOverload?.(result);
       if (chance === RUNNER_LIMITS.chances)
         throw new CannotTest(
           `inconclusive: the machine is too busy to confirm a finding: ${starvation}`,
@@ -139,7 +156,8 @@ export class Oracle {
     if (isNews) this.#warnings.set(nameOf(warning.finding), warning);
   }
 
-  async #runOnce(plan: Omit<TrialPlan, 'reference'>, signal: AbortSignal | undefined): Promise<TrialResult> {
+  async #runOnce(plan: Omit<TrialPlan, 'reference' | 'onIdle'>, signal: AbortSignal | undefined): Promise<TrialResult> {
+    assert(this.#threads !== undefined, 'the state is prepared first');
     const isCompared = this.#reference !== undefined;
     const reference = (): Reference | undefined => (isCompared ? this.#reference : undefined);
     const onIdle = (isIdle: boolean): void => {
@@ -148,7 +166,7 @@ export class Oracle {
     const either = AbortSignal.any([this.#signal, signal ?? []].flat());
     this.#running++;
     try {
-      return await runTrial(this.#settings, { ...plan, reference, onIdle }, either);
+      return await this.#threads.run({ ...plan, reference, onIdle }, either);
     } finally {
       this.#running--;
     }
@@ -221,6 +239,7 @@ export class Oracle {
     this.#baselineRuns.push(...results);
     const [first, ...others] = this.#baselineRuns;
     this.#reference = first && referenceOf([first, ...others], ignore);
+    if (this.#reference !== undefined) this.#threads?.setReference(this.#reference);
   }
 }
 

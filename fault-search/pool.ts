@@ -7,10 +7,12 @@ export interface Tasks {
   start(signal: AbortSignal): Promise<void> | undefined;
   /** Returns how many may run at a time. 0 cancels those that run. */
   limit(): number;
+  /** Reports after an interval whether there is CPU time for another task. By default, only this thread counts. */
+  measureRoom?(): Promise<boolean>;
 }
 
 /** Runs tasks at the same time until none is left. Errors: that of the first task that fails. */
-export async function runInParallel({ start, limit }: Tasks): Promise<void> {
+export async function runInParallel({ start, limit, measureRoom = measureOwnRoom }: Tasks): Promise<void> {
   const over = new AbortController();
   const running = new Set<Promise<void>>();
   try {
@@ -30,7 +32,7 @@ export async function runInParallel({ start, limit }: Tasks): Promise<void> {
 }
 
 /** Reports whether this thread can serve another cluster. Waiting for a core counts as being busy. */
-async function measureRoom(): Promise<boolean> {
+async function measureOwnRoom(): Promise<boolean> {
   const before = performance.eventLoopUtilization();
   await sleep(RUNNER_LIMITS.admissionMs);
   return performance.eventLoopUtilization(before).utilization < RUNNER_LIMITS.maxUtilization;

@@ -4,6 +4,7 @@ import type { Heartbeat } from './heartbeats.ts';
 import { Baseline } from './state/baseline.ts';
 import type { Entry, Snapshot } from './state/entry.ts';
 import type { IgnoreRule } from './state/ignore.ts';
+import type { Creation } from './state/repeated-work.ts';
 
 /** The durations of a step. */
 export interface Pace {
@@ -30,6 +31,7 @@ interface Behavior {
 export interface Recording extends Behavior {
   /** The state after each step, from step 0. */
   readonly snapshots: readonly Snapshot[];
+  readonly creations: readonly Creation[];
   /** The store's revision before the program started. */
   readonly setupRevision: number;
   readonly heartbeats: readonly Heartbeat[];
@@ -37,6 +39,9 @@ export interface Recording extends Behavior {
 
 /** What baseline runs have in common. */
 export interface Reference extends Behavior {
+  /** The arguments of `referenceOf`. */
+  readonly runs: readonly [Recording, ...Recording[]];
+  readonly ignore: readonly IgnoreRule[];
   readonly baseline: Baseline;
   readonly secrets: readonly Entry[];
 }
@@ -49,6 +54,8 @@ export function referenceOf(runs: readonly [Recording, ...Recording[]], ignore: 
   const longest = (step: number, field: keyof Pace): number =>
     Math.max(...runs.map(({ pace }) => pace[step]?.[field] ?? 0));
   return {
+    runs,
+    ignore,
     baseline: new Baseline(
       runs.map(({ snapshots }) => snapshots),
       ignore,

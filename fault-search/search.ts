@@ -22,7 +22,7 @@ import {
   type Triage,
   type TriageEvent,
 } from './triage.ts';
-import type { TrialResult } from './trial.ts';
+import type { TrialResult } from './trial/types.ts';
 import { describeRepair, type Failure, type RepairedRun, type RunRecord, seconds } from './verdict.ts';
 
 export interface SearchOptions extends PlanOptions {
@@ -33,9 +33,9 @@ export interface SearchOptions extends PlanOptions {
 
 type Runner = Pick<
   Oracle,
-  'jobs' | 'hasRoom' | 'waits' | 'trace' | 'warnings' | 'record' | 'run' | 'control' | 'learnFrom'
+  'jobs' | 'hasRoom' | 'measureRoom' | 'waits' | 'trace' | 'warnings' | 'record' | 'run' | 'control' | 'learnFrom'
 >;
-type Source = Pick<SearchPlan, 'size' | 'take' | 'note'>;
+type Source = Pick<SearchPlan, 'size' | 'take' | 'isSystematic' | 'withdraw' | 'finish'>;
 
 /** Makes the runs that the plan and the triage ask for. The results stay available if it is cancelled. */
 export class Search {
@@ -63,9 +63,13 @@ export class Search {
 
   get results() {
     const { failedRuns, ...found } = resultsOf(this.#triage);
+    const runs = this.#runs.map(
+      (run): RunRecord => (failedRuns.includes(run.number) ? { ...run, result: 'failed' } : run),
+    );
     return {
       ...found,
-      runs: this.#runs.map((run): RunRecord => (failedRuns.includes(run.number) ? { ...run, result: 'failed' } : run)),
+      runs,
+      coverage: this.plan?.coverage(runs) ?? [],
       repaired: this.#repaired.toSorted((a, b) => b.afterMs - a.afterMs),
       warnings: this.#oracle.warnings.filter(({ finding }) => !this.#accepts(finding)),
       accepted: [...this.#accepted],
@@ -77,12 +81,12 @@ export class Search {
     this.#accept = options.accept;
     await this.#oracle.record();
     const { trace, jobs } = this.#oracle;
-    const all = systematicRuns(trace, options.groups);
-    if (all.length === 0)
+    if (systematicRuns(trace, options.groups).length === 0)
       throw new CannotTest(
         'the baseline runs have no request that the chosen faults could hit: does the workload give the program any work?',
       );
     this.plan = new SearchPlan(trace, options);
+    const all = this.plan.queued;
     this.#report(
       `${counted(all.flat().length, 'fault')} fit into ${counted(all.length, 'systematic run')}; random ones follow; up to ${jobs} at a time`,
     );
@@ -94,7 +98,14 @@ export class Search {
     await this.#oracle.record();
     if (faults.length === 0) return;
     const left = Array.from({ length: RUNNER_LIMITS.attempts }, () => faults);
-    await this.#runAll({ size: left.length, take: () => left.pop(), note: () => undefined }, { keepsGoing: false });
+    const source: Source = {
+      size: left.length,
+      take: () => left.pop(),
+      isSystematic: () => false,
+      withdraw: () => undefined,
+      finish: () => undefined,
+    };
+    await this.#runAll(source, { keepsGoing: false });
   }
 
   #apply(event: TriageEvent): void {
@@ -105,6 +116,7 @@ export class Search {
 
   #runAll(source: Source, { keepsGoing }: Pick<SearchOptions, 'keepsGoing'>): Promise<void> {
     return runInParallel({
+      measureRoom: () => this.#oracle.measureRoom(),
       limit: () => {
         if (!keepsGoing && this.#triage.suspects.some((one) => isConfirmed(one) && !isOpen(one))) return 0;
         return this.#oracle.hasRoom ? Infinity : 1;
@@ -125,12 +137,18 @@ export class Search {
 
   async #run(faults: readonly Fault[], source: Source, signal: AbortSignal): Promise<void> {
     const startMs = performance.now();
+    const isSystematic = source.isSystematic(faults);
     // A run gets its number with its first line of progress.
     let run = 0;
     const record = (trial: TrialResult, result: Pick<RunRecord, 'result' | 'text'>, state?: string): void => {
-      source.note(faults, trial);
       run ||= this.#runs.length + 1;
-      const made = { number: run, faults: trial.fired, durationMs: performance.now() - startMs, ...result };
+      const made = {
+        number: run,
+        isSystematic,
+        faults: trial.fired,
+        durationMs: performance.now() - startMs,
+        ...result,
+      };
       this.#runs[run - 1] = made;
       this.#report(`run ${run}/${source.size}: ${describeRun(made, faults, state)}`);
     };
@@ -138,6 +156,7 @@ export class Search {
       const seen = this.#evidenceOf(trial, run);
       const isRepeat = this.#triage.slowestRepairMs === 0 && this.#isKnown(seen);
       if (seen.findings[0] === undefined || seen.findings.some(isPermanent) || isRepeat) return false;
+      source.withdraw(faults, trial);
       const state = `waiting up to ${seconds(this.#oracle.waits.fullMs)} for a repair (--patience)`;
       if (!this.#triage.suspects.some((one) => one.seen.run === run))
         record(trial, { result: 'unconfirmed', text: seen.findings[0].text }, state);
@@ -145,11 +164,20 @@ export class Search {
       return true;
     };
     const onConvergence = (repair?: Repair): void => this.#apply({ type: repair ? 'repaired' : 'dismissed', run });
+    const onOverload = (trial: TrialResult): void => {
+      const [finding] = this.#evidenceOf(trial, run).findings;
+      if (finding === undefined || trial.fired.length === 0) onConvergence();
+      else {
+        record(trial, { result: 'unconfirmed', text: finding.text }, 'overloaded');
+        this.#apply({ type: 'overloaded', seen: this.#evidenceOf(trial, run) });
+      }
+    };
     // A replay has no other runs that could try the later faults.
     const trial = await this.#oracle.run(faults, {
       signal,
       onDivergence,
       onConvergence,
+      onOverload,
       withdraws: source === this.plan,
     });
     const repairs = trial.repairs
@@ -157,6 +185,8 @@ export class Search {
       .filter(({ findings }) => findings.length > 0);
     const outcome = this.#classify({ ...trial, repairs });
     record(trial, outcome);
+    source.finish(faults, trial);
+    this.#apply({ type: 'ended', run, tested: outcome.result === 'inconclusive' ? [] : trial.fired });
     this.#repaired.push(...repairs.map((repair) => ({ ...repair, run, faults: trial.fired })));
     if (outcome.result !== 'unconfirmed') onConvergence();
     else this.#apply({ type: 'found', seen: this.#evidenceOf(trial, run), isWaiting: false });

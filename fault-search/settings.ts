@@ -1,5 +1,5 @@
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { delimiter, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { LOCAL_PORT } from '../apiserver/api/simulation.ts';
 import type { Given } from '../config/flag.ts';
 import { FORK_SOURCE_FLAGS } from '../config/fork-flags.ts';
@@ -8,6 +8,8 @@ import { tableOf } from '../config/settings.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { collectFlag, formatValue } from '../config/value-types.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
+import type { InitialState } from '../embed/initial-state.ts';
+import { isExecutable, pathsOnPath } from '../io/node/executable.ts';
 import type { ForkImage } from '../server/fork/image.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
 import { RUNNER_LIMITS } from './limits.ts';
@@ -26,12 +28,20 @@ export interface TestDefinition {
   readonly flags: Given;
 }
 
+/** What is done once for all runs. */
+export interface PreparedState extends Pick<InitialState, 'rows'> {
+  /** The objects of `--manifests` that are not among the rows. */
+  readonly manifests: readonly object[];
+}
+
 /** A checked test. */
 export interface Settings {
   readonly directory: string;
   readonly program: readonly string[];
   readonly replicas: number;
   readonly manifests: readonly string[];
+  /** Without it, each run reads the manifests and installs the CRDs. */
+  readonly prepared?: PreparedState | undefined;
   readonly setup: readonly string[];
   readonly workload: readonly string[];
   readonly check: readonly string[];
@@ -218,8 +228,7 @@ export function parseApiServerFlags(texts: readonly string[]): Settings['apiServ
 }
 
 function checkExecutable(command: string, directory: string): void {
-  const folders = command.includes('/') ? [''] : (process.env['PATH'] ?? '').split(delimiter);
-  const files = folders.map((folder) => resolve(directory, folder, command)).filter((path) => existsSync(path));
+  const files = pathsOnPath(command, directory).filter((path) => existsSync(path));
   if (files.some(isExecutable)) return;
   throw new UsageError(
     `the program ${command} ${files.length === 0 ? 'was not found' : 'is not executable'}${adviceFor(command)}`,
@@ -229,13 +238,4 @@ function checkExecutable(command: string, directory: string): void {
 function adviceFor(command: string): string {
   if (/\s/.test(command)) return '; pass the program and its arguments as separate words';
   return /\.ya?ml$/.test(command) ? '; name a test file with --file' : '';
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
 }

@@ -13,6 +13,12 @@ export interface Line {
   readonly bar?: { readonly lane: string; readonly kind: Span['kind']; toMs: number | undefined };
 }
 
+/** The events of a run, as plain data. */
+export interface TimelineRecord {
+  readonly lines: readonly Line[];
+  readonly omitted: number;
+}
+
 /** Records what happens in a run, for the report. */
 export class Timeline {
   /** For waits. The lines have the time of the wall clock. */
@@ -33,11 +39,9 @@ export class Timeline {
   }
 
   /** Returns a copy of the lines so far, in which `mask` has rewritten what the processes printed. */
-  masked(mask: (text: string) => string): Timeline {
-    const copy = new Timeline();
-    copy.omitted = this.omitted;
-    for (const line of this.lines) copy.lines.push(line.kind === 'output' ? { ...line, text: mask(line.text) } : line);
-    return copy;
+  masked(mask: (text: string) => string): TimelineRecord {
+    const lines = this.lines.map((line) => (line.kind === 'output' ? { ...line, text: mask(line.text) } : line));
+    return { lines, omitted: this.omitted };
   }
 
   /** Adds a line with a bar, and returns the function that ends the bar. */

@@ -1,7 +1,9 @@
 /** The state of a search as a pure state machine: which findings are failures, and which one to confirm next. */
 
+import { type Fault, identityOf } from './fault.ts';
 import { isPermanent, nameOf, overlap } from './finding.ts';
 import type { Waits } from './oracle.ts';
+import { describeEvent } from './report/causes.ts';
 import type { Failure } from './verdict.ts';
 
 /** A run with findings. They become a failure with both the end of its own wait and a confirmation. */
@@ -20,6 +22,8 @@ export interface Suspect {
 export interface Triage {
   readonly waits: Waits;
   readonly suspects: readonly Suspect[];
+  /** The findings of overloaded runs. Only a repetition that tests the same faults removes one. */
+  readonly overloaded: readonly { readonly seen: Failure; readonly isRepeating: boolean }[];
   readonly nextId: number;
   /** The longest wait that ended with a repair. */
   readonly slowestRepairMs: number;
@@ -28,10 +32,18 @@ export interface Triage {
 export type TriageEvent =
   | { readonly type: 'found'; readonly seen: Failure; readonly isWaiting: boolean }
   | { readonly type: 'repaired' | 'dismissed'; readonly run: number }
+  | { readonly type: 'overloaded'; readonly seen: Failure }
+  | { readonly type: 'ended'; readonly run: number; readonly tested: readonly Fault[] }
   | { readonly type: 'confirmation'; readonly id: number; readonly state: 'running' | 'over' }
   | { readonly type: 'repeated'; readonly id: number; readonly repetition: Failure };
 
-export const initialTriage = (waits: Waits): Triage => ({ waits, suspects: [], nextId: 1, slowestRepairMs: 0 });
+export const initialTriage = (waits: Waits): Triage => ({
+  waits,
+  suspects: [],
+  overloaded: [],
+  nextId: 1,
+  slowestRepairMs: 0,
+});
 
 /** Returns the state after an event. */
 export function advance(state: Triage, event: TriageEvent, nowMs: number): Triage {
@@ -42,7 +54,24 @@ export function advance(state: Triage, event: TriageEvent, nowMs: number): Triag
       return changed(state, event.id, { confirmation: event.state });
     case 'repeated':
       return changed(state, event.id, { repetition: event.repetition });
-    default: {
+    case 'overloaded': {
+      const { seen } = event;
+      const isOther = (one: { readonly seen: Failure }): boolean => one.seen.run !== seen.run;
+      const overloaded = [...state.overloaded.filter(isOther), { seen, isRepeating: true }];
+      return { ...state, suspects: state.suspects.filter(isOther), overloaded };
+    }
+    case 'ended': {
+      const tested = event.tested.map(identityOf);
+      const overloaded = state.overloaded.flatMap((one) => {
+        if (one.seen.run !== event.run) return one;
+        return one.seen.faults.every((fault) => tested.includes(identityOf(fault)))
+          ? []
+          : { ...one, isRepeating: false };
+      });
+      return { ...state, overloaded };
+    }
+    case 'repaired':
+    case 'dismissed': {
       const gone = state.suspects.find(({ seen }) => seen.run === event.run);
       const waitedMs = gone !== undefined && event.type === 'repaired' ? nowMs - gone.sinceMs : 0;
       const suspects = state.suspects.filter((one) => one !== gone);
@@ -85,15 +114,22 @@ export function failuresOf({ suspects }: Triage): readonly Failure[] {
   return failures;
 }
 
-/** A part of a failure's findings can have a cause of its own, so it is known only after a fault in the same step. */
-export function isKnown({ findings, faults }: Failure, failures: readonly Failure[]): boolean {
+/**
+ * Reports whether a failure explains a run. Two bugs can have the same findings, so the event must be the same too. A
+ * part of the findings is known only after a fault in the same step.
+ */
+export function isKnown(seen: Failure, failures: readonly Failure[]): boolean {
+  const { findings, faults } = seen;
   const names = new Set(findings.map(nameOf));
   return failures.some((failure) => {
+    if (lastEventOf(failure) !== lastEventOf(seen)) return false;
     const known = new Set(failure.findings.map(nameOf));
     const isSameStep = failure.faults.at(-1)?.at.step === faults.at(-1)?.at.step;
     return [...names].every((name) => known.has(name)) && (isSameStep || known.size === names.size);
   });
 }
+
+const lastEventOf = ({ faults }: Failure): string | undefined => faults.map(describeEvent).at(-1);
 
 /** Returns the failures, the runs that had one, and the findings that did not recur or are still undecided. */
 export function resultsOf(state: Triage) {
@@ -106,10 +142,16 @@ export function resultsOf(state: Triage) {
     const findings = one.seen.findings.filter((finding) => !overlap([finding], known));
     return findings.length > 0 ? { ...one.seen, findings } : [];
   });
+  const undecided = [
+    ...state.suspects.filter((one) => isOpen(one) && !isExplained(one)),
+    ...state.overloaded.filter(
+      ({ seen, isRepeating }) => isRepeating && state.suspects.every((one) => one.seen.run !== seen.run),
+    ),
+  ];
   return {
     failures,
-    unconfirmed,
-    undecided: state.suspects.filter((one) => isOpen(one) && !isExplained(one)).map(({ seen }) => seen),
+    unconfirmed: [...unconfirmed, ...state.overloaded.flatMap(({ seen, isRepeating }) => (isRepeating ? [] : seen))],
+    undecided: undecided.map(({ seen }) => seen),
     failedRuns: state.suspects.filter((one) => !one.isWaiting && isExplained(one)).map(({ seen }) => seen.run),
   };
 }
@@ -123,6 +165,8 @@ export function nextToConfirm(state: Triage, limit: number, nowMs: number): Susp
     const isEarly = nowMs - sinceMs < 1.1 * state.slowestRepairMs;
     if (confirmation !== 'due' || (isWaiting && (isEarly || isKnown(seen, failuresOf(state))))) return false;
     // A similar finding waits, because it may turn out to be known.
-    return ahead.length < limit && ahead.every((other) => !overlap(other.seen.findings, seen.findings));
+    const isSimilar = (other: Suspect): boolean =>
+      lastEventOf(other.seen) === lastEventOf(seen) && overlap(other.seen.findings, seen.findings);
+    return ahead.length < limit && !ahead.some(isSimilar);
   });
 }

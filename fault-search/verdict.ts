@@ -3,11 +3,13 @@ import type { FaultGroup } from './explore.ts';
 import type { Fault } from './fault.ts';
 import type { Finding } from './finding.ts';
 import type { TestDefinition } from './settings.ts';
-import type { Timeline } from './timeline.ts';
+import type { TimelineRecord } from './timeline.ts';
 
 /** One run with faults. */
 export interface RunRecord {
   readonly number: number;
+  /** False for a random run or a replay. */
+  readonly isSystematic: boolean;
   /** The faults that occurred. */
   readonly faults: readonly Fault[];
   /** A run is inconclusive if its workload failed during a fault, or if none of its faults occurred. */
@@ -29,7 +31,7 @@ export interface Failure {
   readonly repairs?: readonly Repair[];
   /** Whether a second run showed it too. */
   readonly isReproduced: boolean;
-  readonly timeline: Timeline;
+  readonly timeline: TimelineRecord;
 }
 
 /** A finding that fails the test only with `--strict`. */
@@ -56,20 +58,31 @@ export interface StepSummary {
   readonly error: string | undefined;
 }
 
-export type UntriedReason = 'not reached' | 'did not occur' | 'inconclusive' | 'not in --faults' | 'in other shards';
+/** What the search knows about one fault. Only a decided one counts as tried. */
+export type FaultOutcome =
+  | { readonly type: 'decided'; readonly result: 'passed' | 'repaired' | 'accepted' | 'failed' }
+  /** More time could decide it. */
+  | { readonly type: 'open'; readonly reason: 'not reached' | 'undecided' }
+  /** None of its runs could test it. */
+  | { readonly type: 'untestable'; readonly reason: 'did not occur' | 'inconclusive' }
+  | { readonly type: 'excluded'; readonly reason: 'not in --faults' | 'in other shards' };
+
+export type UntriedFault = Exclude<FaultOutcome, { type: 'decided' }> & { readonly fault: Fault };
 
 /** The systematic faults of one group. */
 export interface Coverage {
   readonly group: FaultGroup;
   readonly tried: number;
-  readonly untried: readonly { readonly fault: Fault; readonly reason: UntriedReason }[];
+  readonly untried: readonly UntriedFault[];
 }
 
 /** The result of `keelson chaos run` or `replay`. */
 export interface Verdict {
   readonly command: 'run' | 'replay';
   readonly test: TestDefinition;
-  readonly outcome: 'passed' | 'failed' | 'error' | 'interrupted';
+  readonly outcome: 'passed' | 'incomplete' | 'failed' | 'error' | 'interrupted';
+  /** Whether the outcome `incomplete` is an error. */
+  readonly requiresComplete: boolean;
   /** One sentence. */
   readonly summary: string;
   /** With the outcome `error`: the last lines that the failed command or program printed. */
@@ -79,7 +92,7 @@ export interface Verdict {
   readonly warnings: readonly Warning[];
   /** The slowest first. */
   readonly repaired: readonly RepairedRun[];
-  /** Findings that did not recur, or whose wait was cut short. They do not fail the test. */
+  /** Findings that did not recur, or whose wait was cut short. They neither fail nor pass the test. */
   readonly unconfirmed: readonly Failure[];
   /** The names of the accepted findings that occurred. */
   readonly accepted: readonly string[];

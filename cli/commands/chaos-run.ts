@@ -13,6 +13,7 @@ type Exit = (code: number) => void;
 /** 130 is what a shell reports for a command that SIGINT ended. */
 const EXIT_CODES: Readonly<Record<SearchReport['outcome'], number>> = {
   passed: EXIT.ok,
+  incomplete: EXIT.ok,
   failed: EXIT.failure,
   error: EXIT.usage,
   interrupted: 130,
@@ -101,13 +102,14 @@ export function chaosReplayCommand(exit: Exit): Command {
   });
 }
 
-function addReport(command: Command, exit: Exit): (report: SearchReport) => Promise<void> {
+/** Adds `--output`, and returns the function that prints a report and exits with its code. */
+export function addReport(command: Command, exit: Exit): (report: SearchReport) => Promise<void> {
   const print = addOutput(command.optionsGroup('Results:'));
-  return async ({ outcome, text, data }) => {
+  return async ({ outcome, requiresComplete, text, data }) => {
     if (outcome === 'error') process.stderr.write(`${text}\n`);
     if (outcome !== 'error' || command.opts()['output'] === 'json') print(data, text);
     // The process exits next, which would cut off a long report on its way into a pipe.
     await new Promise((resolve) => process.stdout.write('', resolve));
-    exit(EXIT_CODES[outcome]);
+    exit(EXIT_CODES[outcome === 'incomplete' && requiresComplete ? 'error' : outcome]);
   };
 }

@@ -5,6 +5,7 @@ import { KubeClient, successOf } from '../../kube-client/client.ts';
 import { loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 import { CannotTest } from '../finding.ts';
 import type { Observer } from '../observer.ts';
+import { isPrepared } from '../prepare.ts';
 import type { Launch } from '../replica.ts';
 import type { Settings } from '../settings.ts';
 import { type Entry, type Json, objectsAt, textAt, valueAt } from '../state/entry.ts';
@@ -60,7 +61,8 @@ export class Installation {
     ]);
     const unknown = new Set(objects.filter((object) => !groups.has(groupOf(object))).map(({ kind }) => kind));
     if (unknown.size > 0) settings.note(`left out, because no manifest defines the kind: ${[...unknown].join(', ')}`);
-    await cluster.apply(objects.filter((object) => groups.has(groupOf(object)))).catch((error: Error) => {
+    const missing = settings.prepared ? objects.filter((object) => !isPrepared(object)) : objects;
+    await cluster.apply(missing.filter((object) => groups.has(groupOf(object)))).catch((error: Error) => {
       throw new CannotTest(`--deploy: ${error.message}`);
     });
   }

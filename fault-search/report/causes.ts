@@ -21,7 +21,8 @@ export function groupByCause(failures: readonly Failure[]): readonly Cause[] {
 export const describeCause = ({ faults }: Failure): string =>
   [...new Set(faults.map(describeEvent))].sort().join(', and ') || 'no fault';
 
-function describeEvent(fault: Fault): string {
+/** Returns the same for one fault. */
+export function describeEvent(fault: Fault): string {
   const { verb, resource } = fault.at;
   switch (fault.kind) {
     case 'kill':

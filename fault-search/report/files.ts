@@ -11,6 +11,7 @@ import { reportText } from './text.ts';
 /** What the command prints and returns. */
 export interface SearchReport {
   readonly outcome: Verdict['outcome'];
+  readonly requiresComplete: boolean;
   readonly text: string;
   /** For `-o json`. */
   readonly data: unknown;
@@ -50,15 +51,16 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
       ...rest,
       untried: untried.map(({ fault, reason }) => ({ fault: describeFault(fault), reason })),
     })),
-    runs: verdict.runs.map((run) => ({
+    runs: verdict.runs.map(({ isSystematic, ...run }) => ({
       ...run,
+      systematic: isSystematic,
       faults: run.faults.map(describeFault),
       durationMs: Math.round(run.durationMs),
     })),
     notCompared,
     files: { html, junit },
   };
-  return { outcome, text: reportText(verdict, { replays, html }), data };
+  return { outcome, requiresComplete: verdict.requiresComplete, text: reportText(verdict, { replays, html }), data };
 }
 
 const faultData = (fault: Fault) => ({ ...fault, text: describeFault(fault) });

@@ -40,6 +40,7 @@ const HINTS: readonly Hint[] = [
     interrupts,
     'A retry generates another value. Store it once, and derive each copy from the stored one.',
   ],
+  [['repeated'], interrupts, 'Record that work is done before deleting the object that shows it.'],
   [['duplicated'], interrupts, 'A retry repeats a create that was applied. Give children deterministic names.'],
   [
     ['leaked'],

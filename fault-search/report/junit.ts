@@ -5,21 +5,24 @@ import { failureText, warningsText } from './text.ts';
 
 /** Returns JUnit XML with one test case per run. */
 export function reportJunit(
-  { runs, failures, warnings, outcome, summary, output, durationMs }: Verdict,
+  { runs, failures, warnings, outcome, requiresComplete, summary, output, durationMs }: Verdict,
   replays: readonly string[],
 ): string {
   const detailsOf = (run: number): string =>
     failures.flatMap((failure, i) => (failure.run === run ? failureText(failure, replays[i]) : [])).join('\n');
   const faultFree: Failure | undefined = failures.find(({ run }) => run === 0);
-  const hasError = outcome === 'error' || outcome === 'interrupted';
+  const hasError = outcome === 'error' || outcome === 'interrupted' || (outcome === 'incomplete' && requiresComplete);
+  const hasGap = outcome === 'incomplete' && !hasError;
   const cases = [
     testCase('undisturbed', 0, faultFree && element('failure', faultFree.findings[0]?.text ?? '', detailsOf(0))),
     ...runs.map((run) => testCase(nameOf(run), run.durationMs, resultOf(run, detailsOf(run.number)))),
-    ...(hasError ? [testCase('verdict', 0, element('error', `${outcome}: ${summary}`, output.join('\n')))] : []),
+    ...(hasError || hasGap
+      ? [testCase('verdict', 0, element(hasError ? 'error' : 'skipped', `${outcome}: ${summary}`, output.join('\n')))]
+      : []),
   ];
   const count = (result: RunRecord['result']): number => runs.filter((run) => run.result === result).length;
   const failed = count('failed') + (faultFree === undefined ? 0 : 1);
-  const totals = `tests="${cases.length}" failures="${failed}" errors="${Number(hasError)}" skipped="${runs.length - count('passed') - count('repaired') - count('failed')}" time="${time(durationMs)}"`;
+  const totals = `tests="${cases.length}" failures="${failed}" errors="${Number(hasError)}" skipped="${Number(hasGap) + runs.length - count('passed') - count('repaired') - count('failed')}" time="${time(durationMs)}"`;
   return `<?xml version="1.0" encoding="UTF-8"?>
 <testsuites ${totals}>
   <testsuite name="keelson chaos" ${totals}>

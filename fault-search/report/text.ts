@@ -16,6 +16,7 @@ import { hintFor } from './hints.ts';
 
 export const HEADINGS: Readonly<Record<Verdict['outcome'], string>> = {
   passed: 'PASSED',
+  incomplete: 'INCOMPLETE',
   failed: 'FAILED',
   error: 'NO VERDICT',
   interrupted: 'INTERRUPTED',
@@ -35,8 +36,9 @@ export function reportText(
     ...(isLong ? [`Cause ${i + 1}: ${cause.text}\n`] : []),
     ...cause.members.map(({ failure, index }) => `${failureText(failure, files.replays[index])}\n`),
   ]);
-  const unconfirmedParts = unconfirmed.flatMap(({ run, findings }, i) => [
+  const unconfirmedParts = unconfirmed.flatMap(({ run, faults, findings }, i) => [
     `Unconfirmed: run ${run}: ${findings[0]?.text}`,
+    ...faults.slice(-1).map((fault) => `  last fault: ${describeFault(fault)}`),
     `  ${[NOT_REPRODUCED, files.replays[failures.length + i] ?? []].flat().join(' Its faults: ')}`,
   ]);
   const repeats = verdict.runs.filter(
@@ -49,7 +51,7 @@ export function reportText(
     ...sections,
     ...(repeats.length > 0
       ? [
-          `Also failed: ${counted(repeats.length, 'run')} with the findings above, possibly for other reasons; the report has their faults`,
+          `Also failed: ${counted(repeats.length, 'run')} with the findings above, after the same kind of fault; the report has their faults`,
         ]
       : []),
     ...repairedText(verdict.repaired),

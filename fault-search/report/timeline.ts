@@ -1,7 +1,7 @@
 import { counted } from '../../base/counted.ts';
 import { drawing, escaped } from '../drawing/drawing.ts';
 import type { Lane, Moment, Picture, Span } from '../drawing/picture.ts';
-import type { Line, Timeline } from '../timeline.ts';
+import type { Line, TimelineRecord } from '../timeline.ts';
 
 const KEY = [
   ['#b6d4f2', 'running'],
@@ -27,7 +27,7 @@ const MARGIN_MS = 600;
 const LEAD_LINES = 5;
 
 /** Returns the picture and the list of a run's events. `id` makes the anchors unique on the page. */
-export function timelineHtml(timeline: Timeline, id: string): string {
+export function timelineHtml(timeline: TimelineRecord, id: string): string {
   const lines = timeline.lines.toSorted((a, b) => a.atMs - b.atMs);
   const lastMs =
     lines.findLast(({ kind }) => ['write', 'change', 'fault', 'process', 'step'].includes(kind))?.atMs ?? 0;

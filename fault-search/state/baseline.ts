@@ -16,7 +16,7 @@ import {
 } from './entry.ts';
 import type { IgnoreRule } from './ignore.ts';
 import { compareLifetimes } from './lifetimes.ts';
-import { type Groups, type Normal, type NormalizeOptions, normalize } from './normalize.ts';
+import { type Groups, type Normal, type NormalizeOptions, normalize, sharedPrefix } from './normalize.ts';
 import { isPlainlyRandom, RandomValues } from './random-values.ts';
 
 /** The last state of a run that matched the baseline. */
@@ -231,19 +231,13 @@ function reordered(group: readonly Normal[], models: readonly Normal[]): readonl
 }
 
 function withOrderOf(model: Json | undefined, value: Json): Json {
+  if (model === value) return value;
   if (isObject(value))
     return Object.fromEntries(
       Object.entries(value).map(([key, inner]) => [key, withOrderOf(valueAt(model, key), inner ?? null)]),
     );
   if (!isList(value) || !isList(model) || value.length !== model.length) return value;
   return canonical(model) === canonical(value) ? model : value.map((item, i) => withOrderOf(model[i], item));
-}
-
-/** Returns the longest prefix that ends with a separator and that `name` shares with one of `others`. */
-function sharedPrefix(name: string, others: readonly string[]): string | undefined {
-  if (others.length === 0) return undefined;
-  const prefixes = [...name.matchAll(/[-./:_]/g)].map(({ index }) => name.slice(0, index + 1));
-  return prefixes.findLast((prefix) => others.some((other) => other.startsWith(prefix))) ?? '';
 }
 
 /** Reports whether the maps at `path` each have a key that the other lacks. */

@@ -4,7 +4,7 @@ import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { type Finding, warningIf } from '../finding.ts';
 import { differingPaths, isObject, type JsonObject, titleOf, valueAt } from './entry.ts';
 import type { Normal } from './normalize.ts';
-import { isHarmful } from './severity.ts';
+import { harmTestOf } from './severity.ts';
 
 /** Compares the entries that share one id in the baseline and in a run. Both lists are sorted by their contents. */
 export function describeDifference(expected: readonly Normal[], actual: readonly Normal[]): Finding | undefined {
@@ -29,7 +29,10 @@ export function describeDifference(expected: readonly Normal[], actual: readonly
   }
   const all = expected.flatMap(({ body }, i) => {
     const other = actual[i]?.body ?? {};
-    return differingPaths(body, other).map((path) => ({ path, harms: isHarmful(path, body, other) }));
+    const paths = differingPaths(body, other);
+    if (paths.length === 0) return [];
+    const isHarmful = harmTestOf(body, other);
+    return paths.map((path) => ({ path, harms: isHarmful(path) }));
   });
   if (all.length === 0) return undefined;
   const isWarning = !all.some(({ harms }) => harms);

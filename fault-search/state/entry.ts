@@ -88,9 +88,10 @@ export type Path = readonly string[];
 
 /** Returns the paths at which two values differ. */
 export function differingPaths(a: Json | undefined, b: Json | undefined, path: Path = []): readonly Path[] {
+  if (a === b) return [];
   if (isList(a) && isList(b) && a.length === b.length)
     return a.flatMap((item, i) => differingPaths(item, b[i], [...path, String(i)]));
-  if (!isObject(a) || !isObject(b)) return a === b ? [] : [path];
+  if (!isObject(a) || !isObject(b)) return [path];
   const fields = new Set([...Object.keys(a), ...Object.keys(b)]);
   return [...fields].flatMap((field) => differingPaths(valueAt(a, field), valueAt(b, field), [...path, field]));
 }

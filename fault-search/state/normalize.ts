@@ -12,6 +12,7 @@ import {
   without,
 } from './entry.ts';
 import { comparedPart, glob, type IgnoreRule, literally } from './ignore.ts';
+import { REVISION } from './revisions.ts';
 
 /** An entry without the parts that differ in every run. Entries with generated names can share an `id`. */
 export interface Normal {
@@ -30,8 +31,8 @@ export interface NormalizeOptions {
   readonly ignore: readonly IgnoreRule[];
   /** Returns the constant prefix of a name that the program generates itself, or undefined for other names. */
   readonly prefixOf: (entry: Entry) => string | undefined;
-  /** Results for the same `ignore` that depend on no other entry, each with the text that shows this. */
-  readonly cache: WeakMap<Entry, { readonly text: string; readonly normal: Normal }>;
+  /** By body: results for the same `ignore` that depend on no other entry, each with the text that shows this. */
+  readonly cache: WeakMap<JsonObject, { readonly text: string; readonly normal: Normal }>;
 }
 
 /** Returns the entries of a snapshot without UIDs, times, generated names, the cluster's choices and ignored parts. */
@@ -40,9 +41,9 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: Norma
   const volumes = staticVolumesOf(snapshot);
   const mentionsVolume = (text: string): boolean => volumes.some((name) => text.includes(name));
   return snapshot.flatMap((entry) => {
-    const [prefix, known] = [prefixOf(entry), cache.get(entry)];
+    const [prefix, known] = [prefixOf(entry), cache.get(entry.body)];
     if (prefix === undefined && known !== undefined && !mentionsAny(known.text) && !mentionsVolume(known.text))
-      return [known.normal];
+      return [{ ...known.normal, entry }];
     const part = comparedPart(entry, ignore);
     if (part === undefined) return [];
     const name = prefix === undefined ? constant(entry.name) : `${constant(prefix)}*`;
@@ -56,7 +57,7 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: Norma
     const text = `${entry.name} ${JSON.stringify(entry.body)} ${decodedData(entry.body)
       .map(([, value]) => value)
       .join(' ')}`;
-    if (prefix === undefined && !mentionsAny(text) && !mentionsVolume(text)) cache.set(entry, { text, normal });
+    if (prefix === undefined && !mentionsAny(text) && !mentionsVolume(text)) cache.set(entry.body, { text, normal });
     return [normal];
   });
 }
@@ -115,6 +116,7 @@ const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uid>'],
   [/kube-api-access-\w{5}/g, 'kube-api-access-*'],
   [/\breplica-\d\b/g, '<replica>'],
+  [REVISION, '<revision>'],
 ];
 
 interface Replacer {
@@ -156,6 +158,13 @@ export function generatedPrefix({ kind, name, body, lease }: Entry): string | un
 
 const [MAX_PREFIX_LENGTH, SUFFIX_LENGTH] = [58, 5];
 
+/** Returns the longest prefix that ends with a separator and that `name` shares with one of `others`. */
+export function sharedPrefix(name: string, others: readonly string[]): string | undefined {
+  if (others.length === 0) return undefined;
+  const prefixes = [...name.matchAll(/[-./:_]/g)].map(({ index }) => name.slice(0, index + 1));
+  return prefixes.findLast((prefix) => others.some((other) => other.startsWith(prefix))) ?? '';
+}
+
 interface Context {
   readonly constant: (text: string) => string;
   /** Their names are often ordinary words, so only a whole value counts as a mention. */
@@ -175,7 +184,10 @@ function normalValue(field: string, value: Json, context: Context): Json {
   if (field === 'observedGeneration') return value === context.generation ? '<current>' : '<outdated>';
   if (typeof value === 'string') return context.volumes.includes(value) ? '<volume>' : context.constant(value);
   if (typeof value === 'number' && isRecent(String(value))) return '<time>';
-  if (typeof value === 'number' && context.constant(String(value)) === '<port>') return '<port>';
+  if (typeof value === 'number') {
+    const text = context.constant(String(value));
+    return text === '<port>' || text === '<revision>' ? text : value;
+  }
   if (isObject(value)) return normalObject(value, context);
   if (!isList(value)) return value;
   const items = value.map((item) => normalValue('', item, context));

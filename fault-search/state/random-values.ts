@@ -3,6 +3,7 @@ import { RUNNER_LIMITS } from '../limits.ts';
 import { differingPaths, ETCD_KEY, type Json, type Path, textAt, titleOf, valueAt } from './entry.ts';
 import type { Interval } from './lifetimes.ts';
 import { type Groups, type Normal, withoutTimes } from './normalize.ts';
+import { REVISION } from './revisions.ts';
 import { isContent, isReplaceable } from './severity.ts';
 
 /** A field of an object. */
@@ -38,7 +39,7 @@ export class RandomValues {
   constructor(runs: readonly Groups[]) {
     const names = new Set([...(runs[0]?.values() ?? [])].flat().map(({ entry }) => entry.name));
     const isRandom = (value: string): boolean =>
-      value.length >= MIN_LENGTH && withoutTimes(value) === value && !names.has(value);
+      value.length >= MIN_LENGTH && withoutTimes(value) === value && value.search(REVISION) < 0 && !names.has(value);
     const allocated = new Set([...(runs[0]?.values() ?? [])].flat().flatMap(({ entry }) => entry.allocated ?? []));
     const found = differingPlaces(runs)
       .map((place) => ({ place, values: runs.map((run) => read(run, place) ?? '') }))

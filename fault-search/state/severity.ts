@@ -1,4 +1,5 @@
 import { type Entry, type JsonObject, objectsAt, type Path, valueAt } from './entry.ts';
+import { lostProgress } from './progress.ts';
 
 /** The metadata that selectors and the garbage collector act on. It counts as part of the spec. */
 const EFFECTIVE_METADATA = ['labels', 'ownerReferences', 'deletionTimestamp'];
@@ -9,11 +10,18 @@ const PHASE = /(?:^ready|phase|state|status)$/i;
 export const isContent = ([part, field = '']: Path): boolean =>
   part === 'metadata' ? EFFECTIVE_METADATA.includes(field) : part !== 'status';
 
-/** Reports whether a difference at a path fails the test. Any other one is a warning. */
-export function isHarmful(path: Path, expected: JsonObject, actual: JsonObject): boolean {
+/** Returns the test of whether a difference at a path is a failure. Any other one is a warning. */
+export function harmTestOf(expected: JsonObject, actual: JsonObject): (path: Path) => boolean {
   // The template is compared itself, so this only shows whether the Pod was replaced.
-  if (isFromTemplate(actual)) return false;
-  if (path[0] !== 'status') return isContent(path);
+  if (isFromTemplate(actual)) return () => false;
+  const lost = lostProgress(expected, actual);
+  return (path) =>
+    path[0] === 'status'
+      ? lost.some((one) => path.every((field, i) => field === one[i])) || contradictsPhase(path, expected, actual)
+      : isContent(path);
+}
+
+function contradictsPhase(path: Path, expected: JsonObject, actual: JsonObject): boolean {
   const isPhase = (body: JsonObject, at: Path): boolean =>
     PHASE.test(at.at(-1) ?? '') && !['object', 'undefined'].includes(typeof valueAt(body, ...at));
   if (path.length === 1)
@@ -33,5 +41,6 @@ export const isReplaceable = ({ kind, body }: Pick<Entry, 'kind' | 'body'>): boo
 const isFromTemplate = (body: JsonObject): boolean =>
   body['kind'] === 'Pod' && ownersOf(body).some((owner) => /^(?:apps|batch)\//.test(owner));
 
-const ownersOf = (body: JsonObject): readonly string[] =>
+/** Returns the `apiVersion` and kind of each owner, such as `apps/v1 ReplicaSet`. */
+export const ownersOf = (body: JsonObject): readonly string[] =>
   objectsAt(body, 'metadata', 'ownerReferences').map(({ apiVersion, kind }) => `${apiVersion} ${kind}`);

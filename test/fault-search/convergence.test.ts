@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Clock } from '../../fault-search/clock.ts';
 import type { Fault } from '../../fault-search/fault.ts';
 import type { Finding } from '../../fault-search/finding.ts';
 import { describeLostLease, type RunOptions } from '../../fault-search/oracle.ts';
 import { Search } from '../../fault-search/search.ts';
 import { Timeline } from '../../fault-search/timeline.ts';
-import type { TrialResult } from '../../fault-search/trial.ts';
+import type { TrialResult } from '../../fault-search/trial/types.ts';
 import { eventually } from '../kit/process.ts';
 
 describe('the clock of a run', () => {
@@ -64,6 +65,7 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
     ...{ jobs: 2, hasRoom: true, waits: { fullMs: 8, repeatMs: 0, briefMs: 0 } },
     trace: { writes: [at], reads: [], watched: new Map(), hasElection: false },
     warnings: [],
+    measureRoom: () => sleep(5, true),
     record: async () => undefined,
     control: async () => true,
     learnFrom: async () => {},

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { checkExercised } from '../../fault-search/exercise.ts';
 import type { Settings } from '../../fault-search/settings.ts';
 import { Timeline } from '../../fault-search/timeline.ts';
-import type { TrialResult } from '../../fault-search/trial.ts';
+import type { TrialResult } from '../../fault-search/trial/types.ts';
 
 describe('a program that only updates the objects of the workload', () => {
   const settings = { replicas: 1, check: [], settleMs: 1000 } as unknown as Settings;

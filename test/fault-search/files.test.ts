@@ -129,11 +129,14 @@ it("explains a failed command by the program's last error in that step", () => {
 });
 
 describe('the reports', () => {
-  const runs = [{ number: 1, faults: failure.faults, result: 'failed', text: MARKUP, durationMs: 1 }] as const;
+  const runs = [
+    { number: 1, isSystematic: true, faults: failure.faults, result: 'failed', text: MARKUP, durationMs: 1 },
+  ] as const;
   const verdict: Verdict = {
     command: 'run',
     test,
     outcome: 'failed',
+    requiresComplete: false,
     summary: MARKUP,
     output: [MARKUP],
     runs,
@@ -143,7 +146,13 @@ describe('the reports', () => {
     warnings: failure.findings.map((finding) => ({ finding, faults: failure.faults })),
     accepted: [MARKUP],
     baseline: [{ step: 1, durationMs: 1, writes: [MARKUP], error: MARKUP }],
-    coverage: [{ group: 'kill', tried: 1, untried: failure.faults.map((fault) => ({ fault, reason: 'not reached' })) }],
+    coverage: [
+      {
+        group: 'kill',
+        tried: 1,
+        untried: failure.faults.map((fault) => ({ fault, type: 'open', reason: 'not reached' })),
+      },
+    ],
     notCompared: [MARKUP],
     durationMs: 1,
   };
@@ -186,7 +195,7 @@ describe('the reports', () => {
   });
 
   it('print warnings whatever the outcome is', () => {
-    for (const outcome of ['passed', 'failed', 'error', 'interrupted'] as const)
+    for (const outcome of ['passed', 'incomplete', 'failed', 'error', 'interrupted'] as const)
       assert.match(
         reportText({ ...verdict, outcome }, { replays: [], html: '' }),
         /^Warning: exited: .*\n {2}last fault: SIGKILL/m,

@@ -2,12 +2,20 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { RecordedRequest } from '../../fault-injection/types.d.ts';
 import { confirm } from '../../fault-search/confirm.ts';
-import { FAULT_GROUPS, randomRuns, systematicRuns, type Trace } from '../../fault-search/explore.ts';
+import {
+  FAULT_GROUPS,
+  filledRuns,
+  randomRuns,
+  stepOf,
+  systematicRuns,
+  type Trace,
+} from '../../fault-search/explore.ts';
 import { describeFault, type Fault, parseFault, type Trigger } from '../../fault-search/fault.ts';
 import { Leadership } from '../../fault-search/leadership.ts';
 import { type PlanOptions, SearchPlan } from '../../fault-search/plan.ts';
 import { reduce } from '../../fault-search/reduce.ts';
-import type { TrialResult } from '../../fault-search/trial.ts';
+import type { TrialResult } from '../../fault-search/trial/types.ts';
+import type { RunRecord } from '../../fault-search/verdict.ts';
 import { key } from './entries.ts';
 
 const write = (step: number, by: Trigger['by'], verb: string, resource: string): Trigger => ({
@@ -71,6 +79,17 @@ describe('the choice of runs', () => {
       );
     assert.equal(new Set(runs.flat().map(describeFault)).size, runs.flat().length);
     for (const run of runs) assert.equal(new Set(run.map(({ at }) => at.step)).size, run.length);
+  });
+
+  it('fills free steps, but loses no fault, delays none, and puts no kill after another kind', () => {
+    const filled = filledRuns(runs);
+    assert.ok(filled.length < runs.length);
+    assert.deepEqual(filled.flat().map(describeFault).sort(), runs.flat().map(describeFault).sort());
+    for (const [i, run] of filled.entries()) {
+      assert.equal(new Set(run.map(stepOf)).size, run.length);
+      assert.ok(run.every((fault) => runs.findIndex((one) => one.includes(fault)) >= i));
+      assert.doesNotMatch(run.map(({ kind }) => kind).join(), /(?<!kill),kill/);
+    }
   });
 
   it('stalls the watch of a resource that changes only as a side effect', () => {
@@ -158,14 +177,18 @@ describe('a plan', () => {
       runs: undefined,
       groups: FAULT_GROUPS,
       seed: 1,
+      mixesKinds: true,
       shard: { index: 1, count: 1 },
       ...options,
     });
+    const runs: RunRecord[] = [];
     for (let faults = plan.take(); faults !== undefined; faults = plan.take()) {
       const fired = fire(faults);
-      plan.note(faults, { fired, step: fired.at(-1)?.at.step ?? 2, inconclusive: undefined });
+      const isSystematic = plan.isSystematic(faults);
+      runs.push({ number: runs.length + 1, isSystematic, faults: fired, result: 'passed', text: '', durationMs: 0 });
+      plan.finish(faults, { fired, step: fired.at(-1)?.at.step ?? 2, inconclusive: undefined });
     }
-    return plan.coverage().flatMap(({ untried }) => untried);
+    return plan.coverage(runs).flatMap(({ untried }) => untried);
   }
   const all = systematicRuns(TRACE, FAULT_GROUPS).flat();
 
@@ -182,7 +205,7 @@ describe('a plan', () => {
 
   it('says why faults are untried', () => {
     assert.deepEqual(
-      untriedOf({ runs: 1 }).map(({ reason }) => reason),
+      untriedOf({ runs: 1, mixesKinds: false }).map(({ reason }) => reason),
       all.slice(2).map(() => 'not reached'),
     );
     assert.deepEqual(

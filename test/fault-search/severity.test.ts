@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { INJECT_LIMITS } from '../../fault-injection/limits.ts';
 import { isAccepted } from '../../fault-search/accept.ts';
 import { Baseline } from '../../fault-search/state/baseline.ts';
 import type { Json, JsonObject, Snapshot } from '../../fault-search/state/entry.ts';
+import { firstRevision } from '../../fault-search/state/revisions.ts';
 import { object } from './entries.ts';
 
 type Change = readonly [path: string, usual: Json | undefined, actual: Json | undefined];
@@ -18,9 +20,15 @@ const HARMFUL: readonly Change[] = [
   ['status.jobStatus', 'Completed', undefined],
   ['status.proxy', { state: 'ready' }, { state: 'error' }],
   ['status.conditions', [condition('Progressing'), condition('Ready')], [condition('Ready', 'False')]],
+  ['status.conditions', [condition('Ready')], undefined],
+  ['status.conditions', [condition('Initialized'), condition('Available')], [condition('Initialized')]],
+  ['status.readyReplicas', 3, 2],
+  ['status.completed', true, undefined],
 ];
 const HARMLESS: readonly Change[] = [
   ['metadata.annotations', { attempts: '1' }, { attempts: '2' }],
+  ['status.conditions', [condition('Degraded', 'False')], undefined],
+  ['status.restarts', 1, 0],
   ['status.message', 'created', 'updated'],
   ['status.lastUpgrade', { phase: 'Done' }, undefined],
   ['status.history', [{ phase: 'Created' }], [{ phase: 'Failed' }]],
@@ -76,6 +84,39 @@ describe('the severity of a difference', () => {
   });
 });
 
+describe('a status that lacks something', () => {
+  const having = (...types: readonly string[]) => ({ conditions: types.map((type) => condition(type)) });
+  for (const [usual, actual, fails] of [
+    [having('Ready'), undefined, true],
+    [having('Ready'), having(), true],
+    [having('Ready'), having('Progressing'), true],
+    [having('Sealed'), having('Reconciling'), true],
+    [having('Initialized', 'Provisioned'), having('Initialized'), true],
+    [{ parents: [having('Accepted')] }, { parents: [] }, true],
+    [{ observedGeneration: 2 }, { observedGeneration: 1 }, true],
+    [having('Progressing'), undefined, false],
+    [having('Resized'), undefined, false],
+    [having('Sealed', 'Provisioned'), having('Provisioned'), false],
+    [having('BackupCompleted', 'Ready'), having('Ready'), false],
+    [{ phase: 'Up', ...having('Applied') }, { phase: 'Up' }, false],
+    [{ ...having('Ready'), lastBackup: having('Complete') }, having('Ready'), false],
+  ] as const)
+    it(`${fails ? 'fails' : 'warns'} with ${JSON.stringify(actual)} for ${JSON.stringify(usual)}`, () => {
+      const appWith = (status: Json | undefined): Snapshot => [object('App', { name: 'a', generation: 2 }, { status })];
+      const [finding] = baselineOf([appWith(usual)]).compare(0, appWith(actual));
+      assert.equal(finding && !finding.isWarning, fails);
+    });
+});
+
+it('a copy of a resourceVersion is neither a race nor a difference', () => {
+  for (const path of ['metadata.annotations', 'spec.source', 'status.seen'])
+    for (const copyOf of [String, Number, (revision: number) => `secret/a@${revision}`]) {
+      const stateAt = (later: number): Snapshot => stateOf([[path, { v: copyOf(firstRevision() + later) }, 0]], 1);
+      const baseline = baselineOf([stateAt(1), stateAt(2)]);
+      assert.deepEqual([baseline.varying(), baseline.compare(0, stateAt(INJECT_LIMITS.bumpRevision))], [[], []]);
+    }
+});
+
 describe('a missing object that step 1 creates', () => {
   const claim = stateOf([], 1, 'PersistentVolumeClaim');
   for (const [name, step, since, isWarning] of [
@@ -116,7 +157,7 @@ describe('baseline runs that differ', () => {
 });
 
 describe('--accept with a list of fields, as 0.4.0 prints it', () => {
-  const [finding] = compare(HARMFUL.filter(([path]) => /size|conditions/.test(path)));
+  const [finding] = compare(HARMFUL.filter(([path]) => /size|conditions/.test(path)).slice(0, 2));
   for (const [fields, expected] of [
     ['spec.size, status.conditions', true],
     ['spec.size, status.conditions.0.status, status.message', true],
