@@ -26,6 +26,8 @@ export const BUGS = {
   'created-only-together': intermediate((t) => t.first === 'main'),
   'removed-only-with-update': intermediate((t) => t.first === 'main'),
   'created-in-two-writes': intermediate(() => true),
+  'ready-only-after-create': intermediate((t) => t.hasConditions),
+  'migration-recorded-last': intermediate((t) => t.migrates),
   'finalizes-from-cache': stale((t) => t.cleanup === 'finalizer' && hasLastingChild(t)),
   'scales-down-from-cache': stale((t) => t.children.extra.kind !== 'Pod'),
   'sweeps-from-cache': stale((t) => t.cleanup === 'sweep' && hasLastingChild(t)),

@@ -43,5 +43,8 @@ function drawTraits(random: Prng): Traits {
       : undefined,
     recordsEvents: random.chance(0.25),
     nodes: random.between(1, 3),
+    hasConditions: random.chance(0.5),
+    copiesVersion: random.chance(0.3),
+    migrates: random.chance(0.2),
   };
 }

@@ -110,8 +110,12 @@ function ask(worker: ChildProcess, order: Order): Promise<Result> {
 }
 
 /** A failure without any fault does not count as found: it shows that the bug was planted wrongly. */
-function verdictOf({ variant, result: { outcome, failures } }: Finished) {
-  if (outcome === 'passed') return variant === 'correct' ? 'passed' : 'missed';
+function verdictOf({ variant, bug, result: { outcome, failures, warnings } }: Finished) {
+  if (outcome === 'passed' || outcome === 'incomplete') {
+    const migratesTwice = warnings.some(({ kind, text }) => kind === 'repeated' && text.startsWith('Job '));
+    if (variant === 'correct') return migratesTwice ? 'false alarm' : 'passed';
+    return migratesTwice && bug === 'migration-recorded-last' ? 'found' : 'missed';
+  }
   if (outcome !== 'failed') return 'inconclusive';
   return variant === 'buggy' && failures.every(({ faults }) => faults.length > 0) ? 'found' : 'false alarm';
 }

@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { givenOf } from '../../config/flag.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from '../../fault-search/flags.ts';
 import { chaosRun } from '../../fault-search/main.ts';
+import type { TestDefinition } from '../../fault-search/settings.ts';
+import type { Verdict } from '../../fault-search/verdict.ts';
 import type { Bug } from './bugs.ts';
 import type { Traits } from './traits.ts';
 
@@ -15,8 +17,9 @@ export interface Search {
 
 /** The part of the command's JSON output that the measurement reads. */
 export interface Result {
-  readonly outcome: 'passed' | 'failed' | 'error' | 'interrupted';
+  readonly outcome: Verdict['outcome'];
   readonly summary: string;
+  readonly warnings: readonly { readonly kind: string; readonly text: string }[];
   readonly failures: readonly {
     readonly faults: readonly { readonly text: string }[];
     readonly findings: readonly { readonly text: string }[];
@@ -26,8 +29,13 @@ export interface Result {
 const SOURCES = join(import.meta.dirname, '../../../chaos/controllers');
 const PROGRAM = join(import.meta.dirname, 'program/main.js');
 
-/** Runs `keelson chaos run` in this process. Only the program's own arguments depend on the bug. */
-export async function search({ traits, bug, flags }: Search): Promise<Result> {
+/** Runs `keelson chaos run` in this process. */
+export async function search(one: Search): Promise<Result> {
+  return (await chaosRun(testOf(one), new Map(Object.entries(one.flags)))).data as Result;
+}
+
+/** Returns the test of a search. Only the program's own arguments depend on the bug. */
+export function testOf({ traits, bug, flags }: Search): TestDefinition {
   const steps = [
     `create '{"tier":"gold","version":"1","extra":true}'`,
     `change '{"version":"2","extra":false}'`,
@@ -52,6 +60,5 @@ export async function search({ traits, bug, flags }: Search): Promise<Result> {
     JSON.stringify(traits),
     ...(bug === undefined ? [] : [bug]),
   ];
-  const test = { directory: SOURCES, program, flags: givenOf(CHAOS_TEST_FLAGS, given) };
-  return (await chaosRun(test, given)).data as Result;
+  return { directory: SOURCES, program, flags: givenOf(CHAOS_TEST_FLAGS, given) };
 }

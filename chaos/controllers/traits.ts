@@ -30,5 +30,11 @@ export interface Traits {
   /** A time or a counter in each App's status, or a counter in a ConfigMap of the controller. */
   readonly periodic: { readonly writes: 'time' | 'counter' | 'own-counter'; readonly everyMs: number } | undefined;
   readonly recordsEvents: boolean;
+  /** Whether the status has `Ready`, and other conditions that a restart can skip. */
+  readonly hasConditions: boolean;
+  /** Whether the status has a copy of the main child's resourceVersion. */
+  readonly copiesVersion: boolean;
+  /** Whether each App gets one Job, which is deleted again. */
+  readonly migrates: boolean;
   readonly nodes: number;
 }

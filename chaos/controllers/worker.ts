@@ -15,7 +15,7 @@ process.setMaxListeners(0);
 process.on('disconnect', () => process.exit());
 process.on('message', async (order: Order) => {
   const result = await search(order).catch(
-    (error: unknown): Result => ({ outcome: 'error', summary: String(error), failures: [] }),
+    (error: unknown): Result => ({ outcome: 'error', summary: String(error), failures: [], warnings: [] }),
   );
   process.send?.({ id: order.id, result } satisfies Reply);
 });

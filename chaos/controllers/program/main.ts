@@ -2,6 +2,7 @@
 import { ignoreAbsence, logError } from './client.ts';
 import { elect, isLeader } from './election.ts';
 import { type Change, Informer } from './informer.ts';
+import { migrate } from './migration.ts';
 import { APPS, type App, appNameOf, CHILD_COLLECTIONS, type Child, CORE } from './objects.ts';
 import { reconcile, write } from './reconcile.ts';
 import { has, traits } from './variant.ts';
@@ -57,7 +58,8 @@ async function attempt(name: string): Promise<void> {
   };
   try {
     const view = { app: apps.cache.get(name), children: cachedChildren().filter((child) => appNameOf(child) === name) };
-    if (!(await reconcile(name, view))) retries.set(name, { failures: 0, timer: setTimeout(retry, REQUEUE_MS) });
+    if (await reconcile(name, view)) await migrate(view.app);
+    else retries.set(name, { failures: 0, timer: setTimeout(retry, REQUEUE_MS) });
   } catch (error) {
     logError(error);
     if (traits.trigger === 'edge') paused.add(name);

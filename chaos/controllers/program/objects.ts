@@ -5,7 +5,16 @@ import { traits } from './variant.ts';
 /** The custom resource. `tier` never changes, and a child gets it when it is created. */
 export interface App extends Resource {
   readonly spec: { readonly tier: string; readonly version: string; readonly extra: boolean };
-  readonly status?: Partial<Record<Role, Summary>> & { readonly observedGeneration?: number; readonly checks?: number };
+  readonly status?: Partial<Record<Role, Summary>> & {
+    readonly observedGeneration?: number;
+    readonly checks?: number;
+    readonly conditions?: readonly Condition[];
+  };
+}
+
+export interface Condition {
+  readonly type: string;
+  readonly status: string;
 }
 
 export interface Child extends Resource {

@@ -1,5 +1,6 @@
 import type { Role } from '../traits.ts';
 import { call, ignoreAbsence, type List, logError, type Resource } from './client.ts';
+import { conditionsOf } from './conditions.ts';
 import { isLeader } from './election.ts';
 import {
   APP_TYPE,
@@ -125,7 +126,14 @@ async function writeStatus({ app, children }: View): Promise<void> {
   if (app === undefined || app.metadata.deletionTimestamp !== undefined) return;
   const { name, generation, resourceVersion } = app.metadata;
   const summaryOf = (role: Role) => summarize(currentChildren(app, role, children)[0]);
-  const status = { observedGeneration: generation, main: summaryOf('main'), extra: summaryOf('extra') };
+  const [main] = currentChildren(app, 'main', children);
+  const status = {
+    observedGeneration: generation,
+    main: summaryOf('main'),
+    extra: summaryOf('extra'),
+    ...(traits.hasConditions && { conditions: conditionsOf(app, main) }),
+    ...(traits.copiesVersion && { mainVersion: main?.metadata.resourceVersion ?? '' }),
+  };
   if (contains(app.status, status)) return;
   const path = `${APPS}/${name}/status`;
   if (traits.writes === 'update') await write('PUT', path, { ...app, status: { ...app.status, ...status } });
