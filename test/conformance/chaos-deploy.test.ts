@@ -151,16 +151,17 @@ describe('keelson chaos run --deploy', { skip, concurrency: 3, timeout: timeoutM
     assert.match(await shell(fixture, `kubectl exec ${asOperator} -- true`), /cannot \w+ resource "pods\/exec"/);
   });
 
-  it('passes the example with init and run, and says what a system without namespaces lacks', async () => {
+  it('tests the example with init and run, and says what a system without namespaces lacks', async () => {
     const cwd = join(folder, 'example');
     await cp('examples/operator', cwd, { recursive: true });
     await writeFile(join(cwd, 'unshare'), '#!/bin/sh\necho not permitted >&2; exit 1\n', { mode: 0o755 });
     const options = { cwd, env: { PATH: `${cwd}:${process.env['PATH']}` }, timeoutMs };
     const init = await run(process.execPath, [MAIN, 'chaos', 'init', '--', process.execPath, 'operator.mjs'], options);
     assert.match(init.stdout, /^Wrote keelson-chaos.yaml from crd.yaml, deployment.yaml and orders.yaml/, init.stderr);
-    const flags = ['--runs', '1', '--faults', 'write', '--recovery-time', '1500ms'];
+    const flags = ['--runs', '1', '--faults', 'write', '--recovery-time', '1500ms', '--require-complete'];
     const { code, stdout, stderr } = await run(process.execPath, [MAIN, 'chaos', 'run', ...flags], options);
     assert.match(stderr, /^note: user namespaces are unavailable \(not permitted\)/m);
-    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /^INCOMPLETE: no failure in 1 run /m, stderr);
+    assert.equal(code, 2);
   });
 });

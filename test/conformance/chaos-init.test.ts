@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { run } from '../kit/process.ts';
-import { linkPrograms, MAIN, skip } from './doc-steps.ts';
+import { chaosInit } from '../../fault-search/init/init.ts';
+import { linkPrograms, skip } from './doc-steps.ts';
 
 const PROGRAM = [process.execPath, join(import.meta.dirname, 'chaos-init-operator.js')];
 
@@ -42,35 +42,23 @@ spec: { loginSecret: login, replicas: 1 }
 interface Project {
   readonly fields?: string;
   readonly args?: readonly string[];
-  readonly flags?: readonly string[];
+  readonly flags?: Readonly<Record<string, string>>;
   readonly files?: Readonly<Record<string, string>>;
 }
 
-describe('keelson chaos init', { skip, concurrency: true }, async () => {
+/** The tests share this process, and thus its optimized code. chaos-deploy.test.ts runs the command itself. */
+describe('keelson chaos init', { skip, concurrency: 2 }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-init-'));
   after(() => rm(folder, { recursive: true, force: true }));
-  const env = { PATH: `${await linkPrograms(folder)}:${process.env['PATH']}` };
+  process.env['PATH'] = `${await linkPrograms(folder)}:${process.env['PATH']}`;
 
-  async function init(name: string, { fields = '', args = [], flags = [], files = { 'shop.yaml': SAMPLE } }: Project) {
+  async function init(name: string, { fields = '', args = [], flags = {}, files = { 'shop.yaml': SAMPLE } }: Project) {
     const cwd = join(folder, name);
     await cp('examples/operator/client.mjs', join(cwd, 'client.mjs'));
     await writeFile(join(cwd, 'crd.yaml'), manifests(fields));
     for (const [path, text] of Object.entries(files)) await writeFile(join(cwd, path), text);
-    const command = [
-      MAIN,
-      'chaos',
-      'init',
-      '--pod-wait',
-      '3s',
-      '--timeout',
-      '15m',
-      ...flags,
-      '--',
-      ...PROGRAM,
-      ...args,
-    ];
-    const { code, stdout, stderr } = await run(process.execPath, command, { cwd, env, timeoutMs: 960_000 });
-    assert.equal(code, 0, stdout + stderr);
+    const given = new Map(Object.entries({ 'pod-wait': '3s', timeout: '15m', ...flags }));
+    const stdout = `${await chaosInit(cwd, { program: [...PROGRAM, ...args], flags: given })}\n`;
     return { stdout, file: parse(await readFile(join(cwd, 'keelson-chaos.yaml'), 'utf8')) };
   }
 
@@ -105,7 +93,7 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
       // A sample for another platform is the last choice.
       'openshift-shop.yaml': SAMPLE,
     };
-    const { stdout } = await init('ignores', { files, flags: ['--setup', 'kubectl create secret generic login'] });
+    const { stdout } = await init('ignores', { files, flags: { setup: 'kubectl create secret generic login' } });
     assert.match(stdout, /and openshift-shop.yaml:\n {2}Create the Shop.*\n {2}Scale spec.replicas/s);
   });
 
@@ -114,7 +102,7 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
       'shop.yaml': SAMPLE.replace('replicas: 1', 'replicas: 1, cpu: "9000"'),
       'openshift-shop.yaml': SAMPLE,
     };
-    const flags = ['--setup', 'kubectl create secret generic login'];
+    const flags = { setup: 'kubectl create secret generic login' };
     const { stdout } = await init('pending', { fields: 'cpu: { type: string }', files, flags });
     assert.match(stdout, /and openshift-shop.yaml:\n/);
     assert.match(stdout, /\n {2}shop.yaml: Pods do not start: Pod default\/shop: .*Insufficient cpu/);

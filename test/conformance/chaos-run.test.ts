@@ -6,6 +6,7 @@ import { after, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finding } from '../../fault-search/finding.ts';
 import { RUNNER_LIMITS } from '../../fault-search/limits.ts';
+import { chaosReplay, chaosRun } from '../../fault-search/main.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { eventually, run, start } from '../kit/process.ts';
 import { variants } from '../kit/variants.ts';
@@ -27,6 +28,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
   after(() => rm(folder, { recursive: true, force: true }));
   await cp('examples', join(folder, 'examples'), { recursive: true });
   const env = { PATH: `${await linkPrograms(folder)}:${process.env['PATH']}` };
+  process.env['PATH'] = env.PATH;
   const chaos = async (...args: readonly string[]) =>
     run(process.execPath, [MAIN, 'chaos', 'run', ...BRIEF, ...args], {
       cwd: await mkdtemp(join(folder, 'test-')),
@@ -105,13 +107,16 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
       String(await freePorts(1)),
     );
     assert.equal(code, 0, stderr);
-    assert.match(stdout, /^PASSED: no failure in 1 run with 1 fault in .*; 1 of \d+ systematic faults tried$/m);
+    assert.match(
+      stdout,
+      /^PASSED: no failure in 1 run with 1 fault in .*; 1 of \d+ systematic faults tried; \d+ excluded by the flags$/m,
+    );
     assert.match(stdout, /^kill +1 +0$/m);
     assert.match(stderr, /^making 1 run at a time/m);
   });
 
-  /** Starts a replay in which the only write of a program fails. */
-  async function replay(t: TestContext, flags: Readonly<Record<string, string>>) {
+  /** Returns a new folder with a replay file in which the only write of a program fails. */
+  async function writeReplay(flags: Readonly<Record<string, string>>) {
     const cwd = await mkdtemp(join(folder, 'patience-'));
     const file = {
       format: 'keelson-chaos-replay/1',
@@ -120,6 +125,11 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
       faults: [{ kind: 'reject', status: 500, at: { step: 1, by: 'program', verb: 'txn', resource: 'keys', nth: 1 } }],
     };
     await writeFile(join(cwd, 'replay.json'), JSON.stringify(file));
+    return cwd;
+  }
+
+  async function replay(t: TestContext, flags: Readonly<Record<string, string>>) {
+    const cwd = await writeReplay(flags);
     const args = [MAIN, 'chaos', 'replay', 'replay.json', '--jobs', '2'];
     const running = start(process.execPath, args, { cwd, env });
     t.after(() => running.stop('SIGKILL'));
@@ -137,10 +147,18 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
     assert.match(running.output(), /^PASSED: .*; 3 repaired after up to /m);
   });
 
-  it('restarts a program that exits, and passes', async (t) => {
-    const { running } = await replay(t, { env: 'EXIT=1', patience: '1m' });
-    assert.equal(await running.exited, 0, running.errors());
-    assert.match(running.output(), /^Repaired after [\d.]+ s: exited: the program exited with code 1$/m);
+  it('restarts a program that exits, and passes', async () => {
+    const cwd = await writeReplay({ env: 'EXIT=1', patience: '1m' });
+    const { outcome, text } = await chaosReplay(
+      join(cwd, 'replay.json'),
+      [],
+      new Map([
+        ['report-dir', cwd],
+        ['jobs', '2'],
+      ]),
+    );
+    assert.equal(outcome, 'passed', text);
+    assert.match(text, /^Repaired after [\d.]+ s: exited: the program exited with code 1$/m);
   });
 
   it('gives no verdict if it is held up twice while it waits', async (t) => {
@@ -158,24 +176,40 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
   for (const [args, message] of [
     [['--workload', 'true'], /^keelson: name the program after --/],
     [['--workload', 'true', '--no-program', '--shard', '3/2'], /--shard: must be I\/N/],
-    [['--workload', 'etcdctl put /other x', '--', process.execPath, WORKER], /^keelson: inconclusive: /m],
-    [
-      ['--workload', 'true', '--', 'sh', '-c', 'echo oops; exit 3'],
-      /^keelson: without any fault, the program exited with code 3.*\n {2}\| oops$/m,
-    ],
-    [
-      ['--workload', 'echo oops; false', '--no-program'],
-      /^keelson: without any fault, --workload "echo oops; false" exited with code 1\n {2}\| oops$/m,
-    ],
-    [
-      ['--workload', 'true', '--step-timeout', '3s', '--', 'sleep', '600'],
-      /^keelson: the program sent no request within 3 s/m,
-    ],
   ] as const)
     it(`gives no verdict for ${args.join(' ')}`, async () => {
       const { code, stderr } = await chaos(...args);
       assert.match(stderr, message);
       assert.equal(code, 2);
+    });
+
+  // These share this process, because a new one costs more than their runs.
+  for (const [program, given, message] of [
+    [[process.execPath, WORKER], { workload: 'etcdctl put /other x' }, /^keelson: inconclusive: /m],
+    [
+      ['sh', '-c', 'echo oops; exit 3'],
+      { workload: 'true' },
+      /^keelson: without any fault, the program exited with code 3.*\n {2}\| oops$/m,
+    ],
+    [
+      [],
+      { workload: 'echo oops; false' },
+      /^keelson: without any fault, --workload "echo oops; false" exited with code 1\n {2}\| oops$/m,
+    ],
+    [['sleep', '600'], { workload: 'true', 'step-timeout': '3s' }, /^keelson: the program sent no request within 3 s/m],
+  ] as const)
+    it(`gives no verdict with ${message}`, async () => {
+      const directory = await mkdtemp(join(folder, 'test-'));
+      const flags = new Map(Object.entries({ 'recovery-time': '1s', ...given }));
+      const { outcome, text } = await chaosRun(
+        { directory, program, flags },
+        new Map([
+          ['report-dir', directory],
+          ['jobs', '1'],
+        ]),
+      );
+      assert.match(text, message);
+      assert.equal(outcome, 'error');
     });
 
   for (const [signal, code] of [
@@ -185,7 +219,19 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
     it(`leaves no process behind after ${signal}`, async () => {
       const cwd = await mkdtemp(join(folder, 'signal-'));
       const program = ['sh', '-c', 'sleep 600 & echo $! > pid; wait'];
-      const args = [MAIN, 'chaos', 'run', '--workload', 'true', '--step-timeout', '10m', '--', ...program];
+      const args = [
+        MAIN,
+        'chaos',
+        'run',
+        '--workload',
+        'true',
+        '--step-timeout',
+        '10m',
+        '--jobs',
+        '1',
+        '--',
+        ...program,
+      ];
       const running = start(process.execPath, args, { cwd, env: { TMPDIR: cwd } });
       const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
       const pid = await eventually('the program runs', async () => Number(await read(join(cwd, 'pid'))) || undefined, {
