@@ -1,4 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
+import type { EventEmitter } from 'node:events';
 import type {
   Admission,
   Delivery,
@@ -38,10 +39,16 @@ export function sendState(child: ChildProcess, state: MemberState): void {
   child.send({ type: 'state', state } satisfies ToChild, ignore);
 }
 
+/** One end of a channel. It emits `message` and `disconnect`. */
+export interface Port extends EventEmitter {
+  readonly connected: boolean;
+  send?(message: object, handle: undefined, options: object, callback: () => void): unknown;
+}
+
 /** Passes a child's requests to the injector until the child exits. */
-export function serveChild(child: ChildProcess, link: InjectorLink): void {
+export function serveChild(child: Port, link: InjectorLink): void {
   const calls = new Map<number, InterceptedCall>();
-  const send = (message: ToChild): void => void child.send(message, ignore);
+  const send = (message: ToChild): void => void child.send?.(message, undefined, {}, ignore);
   child.on('message', (message: FromChild) => {
     const { id } = message;
     if (message.type === 'begin') {
@@ -70,9 +77,9 @@ interface Waiting {
 }
 
 /** Returns the child's end of the link. Once the supervisor is gone, the process stops, and no request waits for it. */
-export function linkToSupervisor(onState: (state: MemberState) => void = ignore): InjectorLink {
+export function linkToSupervisor(onState: (state: MemberState) => void = ignore, port: Port = process): InjectorLink {
   const calls = new Map<number, Waiting>();
-  const send = (message: FromChild): void => void process.send?.(message, undefined, {}, ignore);
+  const send = (message: FromChild): void => void port.send?.(message, undefined, {}, ignore);
   const end = (id: number): void => {
     const call = calls.get(id);
     if (call === undefined) return;
@@ -81,14 +88,14 @@ export function linkToSupervisor(onState: (state: MemberState) => void = ignore)
     call.deliver('reset');
     send({ type: 'end', id });
   };
-  process.on('message', (message: ToChild) => {
+  port.on('message', (message: ToChild) => {
     if (message.type === 'state') return onState(message.state);
     const call = calls.get(message.id);
     if (message.type === 'admission') call?.admit(message.admission);
     else if (message.type === 'delivery') call?.deliver(message.delivery);
     else call?.onOrder(message.order);
   });
-  process.once('disconnect', () => [...calls.keys()].forEach(end));
+  port.once('disconnect', () => [...calls.keys()].forEach(end));
   let lastId = 0;
   return {
     begin(facts, onOrder) {
@@ -102,7 +109,7 @@ export function linkToSupervisor(onState: (state: MemberState) => void = ignore)
       });
       calls.set(id, call);
       send({ type: 'begin', id, facts });
-      if (!process.connected) end(id);
+      if (!port.connected) end(id);
       const answer = (result: RequestResult): Promise<Delivery> => {
         send({ type: 'answer', id, result });
         return delivery;

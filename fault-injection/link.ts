@@ -42,7 +42,8 @@ export type RequestResult = { readonly code: number } & Partial<
 >;
 
 export type Admission =
-  | { readonly type: 'serve'; readonly staleRevision?: number }
+  /** With `rewritesFirst`, the link gives the object a new revision, for an injector that cannot reach the store. */
+  | { readonly type: 'serve'; readonly staleRevision?: number; readonly rewritesFirst?: true }
   | {
       readonly type: 'fail';
       readonly code: ErrorCode;

@@ -1,3 +1,4 @@
+import type { Filter } from '../../apiserver/filters/exchange.ts';
 import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -6,6 +7,7 @@ import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { apiInterceptor } from '../../fault-injection/api-interceptor.ts';
 import { linkToSupervisor } from '../../fault-injection/child-channel.ts';
+import { SUITE_SOCKET, suiteInterceptor } from '../../fault-injection/suite-channel.ts';
 import { type RunOptions, runApiServer } from '../../server/apiserver/run.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkApiServer } from '../../server/process/preflight.ts';
@@ -39,11 +41,18 @@ export async function runApiServerProcess(given: Settings): Promise<number> {
     runApiServer(settings, client, logger, { ...options, storeServers, archive });
   const server = flagsOfLink(process.argv[1] ?? '').includes(ALLOW_FAULTS)
     ? await startEnvtestServer(kv, run)
-    : await run(kv, { interceptor: takesFaults() ? apiInterceptor(linkToSupervisor()) : undefined });
+    : await run(kv, { interceptor: interceptorFor(kv) });
   const stop = async (): Promise<void> => {
     stopRereading();
     await server.close();
     await kv.close();
   };
   return runUntilStopped(stop, { logger, delayMs: settings.tuning.shutdownDelayMs });
+}
+
+/** Returns the filter for the faults of `keelson up --allow-faults` or `keelson chaos test`, if one of them runs. */
+function interceptorFor(kv: KvClient): Filter | undefined {
+  if (takesFaults()) return apiInterceptor(linkToSupervisor());
+  const socket = process.env[SUITE_SOCKET];
+  return socket ? suiteInterceptor(socket, kv) : undefined;
 }
