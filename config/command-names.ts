@@ -42,6 +42,7 @@ export const COMMAND_NAMES = [
   'chaos inject restore',
   'chaos inject stale-read',
   'chaos replay',
+  'chaos test',
   'chaos run',
   'check',
   'check-store',

@@ -16,7 +16,7 @@ fi
 "$environment/bin/mypy" --strict --python-version 3.10 --cache-dir .cache/mypy clients/python/pytest_keelson
 
 module=test/conformance/go
-unformatted=$("$(bash "$module/go.sh" env GOROOT)/bin/gofmt" -l "$module" clients/go)
+unformatted=$("$(bash "$module/go.sh" env GOROOT)/bin/gofmt" -l "$module" clients/go fault-suite/hook)
 [ -z "$unformatted" ] || { echo "run gofmt -w on: $unformatted" >&2; exit 1; }
 bash "$module/go.sh" build ./...
 # This module replaces keelson.test/keelson with clients/go, so both use the same compiled libraries.

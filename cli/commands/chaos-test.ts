@@ -1,0 +1,51 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import { UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
+import { CHAOS_SUITE_FLAGS } from '../../fault-suite/flags.ts';
+import { prepareEnvtestFolder } from '../envtest/folder.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { SERVER_FLAGS } from '../flags/envtest-flags.ts';
+import { leafCommand } from './leaf.ts';
+import { addOutput, say } from './output.ts';
+
+/** `keelson chaos test`: runs an envtest suite under faults. */
+export function chaosTestCommand(exit: (code: number) => void): Command {
+  const command = leafCommand('chaos test')
+    .summary('run your envtest suites with faults in the requests of their controllers')
+    .usage('[options] -- COMMAND [ARGUMENT...]')
+    .argument('[COMMAND...]')
+    .description(
+      "Runs the envtest suites of a command on Keelson, first without faults and then with failed writes, lost responses, conflicts, and late and broken watches. It names the test that fails and the fault that causes it. The exit code is 0 if nothing was found, 1 for a failure, and 2 if no fault could be tried or a test's failure is undecided.",
+    )
+    .option('--write-overlay <DIR>', 'only write the overlay for go test -c -overlay, and print its path');
+  const servers = addSettings(command, SERVER_FLAGS);
+  const given = addSettings(command, CHAOS_SUITE_FLAGS);
+  const print = addOutput(command.optionsGroup('Results:'));
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  keelson chaos test -- go test ./...
+  keelson chaos test --faults failed-write,conflict -- make test`,
+  );
+  return command.action(async (words: readonly string[], options: { readonly writeOverlay?: string }) => {
+    if (options.writeOverlay !== undefined) {
+      if (words.length + servers.size + given.size > 0)
+        throw new UsageError('--write-overlay takes no command and no other flags');
+      const { goFlags, writeOverlay } = await import('../../fault-suite/overlay.ts');
+      return say(writeOverlay(resolve(options.writeOverlay), process.cwd(), goFlags()));
+    }
+    if (words.length === 0)
+      throw new UsageError('name the command that runs the tests after --, as in: keelson chaos test -- go test ./...');
+    const flags = parseFlags(CHAOS_SUITE_FLAGS, given);
+    const { chaosTest } = await import('../../fault-suite/main.ts');
+    const report = await chaosTest(words, flags, {
+      flags: [...servers].map(([name, value]) => `--${name}=${value}`),
+      prepare: () => prepareEnvtestFolder(new Map([...servers, ['exit-with-test', 'true']])),
+    });
+    print(report.data, report.text);
+    const incomplete = flags.get('require-complete') ? 2 : 0;
+    exit({ passed: 0, incomplete, failed: 1, error: 2, interrupted: 130 }[report.outcome]);
+  });
+}

@@ -1,0 +1,61 @@
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import type { InjectorLink } from '../fault-injection/link.ts';
+import { SUITE_SOCKET, serveSuiteSocket } from '../fault-injection/suite-channel.ts';
+import { type Exit, type GroupOptions, ProcessGroup } from '../fault-search/process-group.ts';
+import { SUITE_LIMITS } from './limits.ts';
+
+/** What all runs of one `keelson chaos test` share. */
+export interface Session {
+  /** A private temporary folder. */
+  readonly folder: string;
+  /** The folder of `keelson envtest`. */
+  readonly assets: string;
+  readonly signal: AbortSignal;
+}
+
+interface Execution extends GroupOptions {
+  readonly linkOf: (server: number) => InjectorLink;
+  readonly timeoutMs?: number | undefined;
+}
+
+/**
+ * Runs a command whose envtest starts Keelson, and waits until it and its API servers have exited. The end of the
+ * session kills it.
+ */
+export async function execute(
+  { folder, assets, signal }: Session,
+  command: readonly string[],
+  { linkOf, timeoutMs, ...options }: Execution,
+): Promise<Exit & { readonly hasServer: boolean }> {
+  const sockets: Socket[] = [];
+  const listener = createServer((socket) => serveSuiteSocket(socket, linkOf(sockets.push(socket))));
+  const address = join(folder, 'socket');
+  await once(listener.listen(address), 'listening');
+  const env = {
+    KUBEBUILDER_ASSETS: assets,
+    ...options.env,
+    // These take precedence over the KUBEBUILDER_ASSETS of a Makefile.
+    TEST_ASSET_ETCD: join(assets, 'etcd'),
+    TEST_ASSET_KUBE_APISERVER: join(assets, 'kube-apiserver'),
+    [SUITE_SOCKET]: address,
+    // A process that is killed leaves its temporary files behind.
+    TMPDIR: folder,
+  };
+  const group = new ProcessGroup(command, { ...options, env });
+  const kill = (): void => group.signal('SIGKILL');
+  const runDeadline = timeoutMs === undefined ? undefined : setTimeout(kill, timeoutMs);
+  signal.addEventListener('abort', kill);
+  if (signal.aborted) kill();
+  const exit = await group.exited;
+  signal.removeEventListener('abort', kill);
+  clearTimeout(runDeadline);
+  // envtest puts its servers in their own process groups. They exit when they notice that their parent has.
+  const exitDeadline = setTimeout(() => {
+    for (const socket of sockets) socket.destroy();
+  }, SUITE_LIMITS.serverExitMs);
+  await once(listener.close(), 'close');
+  clearTimeout(exitDeadline);
+  return { ...exit, hasServer: sockets.length > 0 };
+}

@@ -1,0 +1,40 @@
+/** The kinds of faults, in the order in which a test gets them. */
+export const FAULT_KINDS = ['failed-write', 'lost-response', 'conflict', 'late-watch', 'broken-watch'] as const;
+export type FaultKind = (typeof FAULT_KINDS)[number];
+
+/** Identifies a write in every run. It has no name or namespace, because tests often generate them. */
+export interface Write {
+  readonly test: string;
+  /** A test's own write is never changed, but a watch can break at it. */
+  readonly sender: 'controller' | 'test';
+  readonly verb: string;
+  /** For example `jobs.batch/status`. */
+  readonly resource: string;
+  /** Its place, from 1, among the successful writes that have the other fields in common. */
+  readonly nth: number;
+}
+
+/** A successful write of a run. */
+export interface SeenWrite extends Write {
+  /** The file and line that sent it, or ''. */
+  readonly site: string;
+  readonly isConditional: boolean;
+  /** Whether a manager was watching its resource. */
+  readonly isWatched: boolean;
+}
+
+/** A fault at the first attempt of a write. */
+export interface Fault extends Write {
+  readonly kind: FaultKind;
+  /** The write's site in the run without faults. It is only printed, so a replay survives an edit. */
+  readonly site: string;
+}
+
+/** Returns a key for the writes that are counted together. */
+export const seriesOf = ({ test, sender, verb, resource }: Omit<Write, 'nth'>): string =>
+  `${sender} ${verb} ${resource} ${test}`;
+
+export const hitsWatch = ({ kind }: Fault): boolean => kind === 'late-watch' || kind === 'broken-watch';
+
+export const describeFault = ({ kind, sender, verb, resource, nth, site }: Fault): string =>
+  `${kind} at the ${sender}'s ${verb} #${nth} of ${resource}${site === '' ? '' : ` (${site})`}`;

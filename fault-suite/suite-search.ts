@@ -1,0 +1,162 @@
+import { counted } from '../base/counted.ts';
+import { FAULT_KINDS, type Fault, type FaultKind } from './fault.ts';
+import type { Finding } from './finding.ts';
+import { investigate } from './investigate.ts';
+import { SUITE_LIMITS } from './limits.ts';
+import { counter, planFaults } from './plan.ts';
+import { type Run, resultOf, type Suite, type Test, type TestResult } from './suite.ts';
+
+/** A fault is `absent` if its write, which depends on timing, did not occur again. */
+export type FaultState = 'pending' | 'tried' | 'absent' | 'abandoned';
+
+export interface SearchOptions {
+  readonly selects: (fault: Fault) => boolean;
+  readonly progress: (line: string) => void;
+}
+
+/** Tries the faults of one suite, many in each run. */
+export class SuiteSearch {
+  readonly suite: Suite;
+  readonly baseline: Run;
+  /** The tests that passed without faults. */
+  readonly tests: readonly Test[];
+  readonly states: Map<Fault, FaultState>;
+  readonly findings: Finding[] = [];
+  /** The output of a run that failed although none of its tests did. */
+  strayFailure: readonly string[] | undefined;
+  readonly #progress: (line: string) => void;
+  /** The names of the tests that pass only after those before them. */
+  readonly #dependent = new Set<string>();
+  readonly #countSkip = counter();
+  #turn = 0;
+
+  constructor(suite: Suite, baseline: Run, { selects, progress }: SearchOptions) {
+    this.suite = suite;
+    this.baseline = baseline;
+    this.#progress = (line) => progress(`${suite.name}: ${line}`);
+    this.tests = baseline.results.filter(({ hasPassed }) => hasPassed).map(({ test }) => test);
+    const names = namesOf(this.tests);
+    const faults = planFaults(baseline.writes.filter(({ test }) => names.has(test))).filter(selects);
+    this.states = new Map(faults.map((fault) => [fault, 'pending']));
+    for (const result of baseline.results)
+      if (!result.hasPassed) this.findings.push({ ...this.#suspectOf(baseline, result), cause: 'broken' });
+    if (!baseline.isSuccess && this.findings.length === 0) this.strayFailure = baseline.log;
+    this.#progress(
+      `${counted(this.tests.length, 'test')} passed without faults; ${counted(faults.length, 'fault')} to try`,
+    );
+  }
+
+  get pending(): Fault[] {
+    return [...this.states.keys()].filter((fault) => this.states.get(fault) === 'pending');
+  }
+
+  /** Makes one run with pending faults of the next kind, and investigates its first failure. */
+  async step(): Promise<void> {
+    const { pending } = this;
+    const kind = this.#nextKind(pending);
+    const faults = pending.filter((fault) => fault.kind === kind);
+    const tests = this.#scopeOf(new Set(faults.map(({ test }) => test)));
+    this.#progress(`${kind} in ${counted(tests.length, 'test')}; ${counted(pending.length, 'fault')} left`);
+    const run = await this.suite.run({ tests, faults, onCutShort: (part) => this.#record(part, tests) });
+    const suspect = this.#record(run, tests);
+    if (suspect !== undefined) return this.#examine(suspect);
+    if (!run.isSuccess && this.baseline.isSuccess) this.strayFailure ??= run.log;
+    this.#dropUnreached(run, faults);
+  }
+
+  /** Kinds take turns, so that a short search tries each. In one run they would hide each other's effects. */
+  #nextKind(pending: readonly Fault[]): FaultKind | undefined {
+    for (const _ of FAULT_KINDS) {
+      const kind = FAULT_KINDS[this.#turn++ % FAULT_KINDS.length];
+      if (pending.some((fault) => fault.kind === kind)) return kind;
+    }
+    return undefined;
+  }
+
+  /** Returns the tests that must run together with the named ones. */
+  #scopeOf(names: ReadonlySet<string>): Test[] {
+    const groups = new Set(this.tests.filter(({ name }) => names.has(name)).map(({ group }) => group));
+    const last = this.tests.findLastIndex(({ name, group }) => groups.has(group) && this.#dependent.has(name));
+    return this.tests.filter(({ group }, index) => groups.has(group) || index < last);
+  }
+
+  /** Records the faults that a run survived. Its first failure becomes the last finding, and is returned. */
+  #record(run: Run, tests: readonly Test[]): Finding | undefined {
+    const names = namesOf(tests);
+    const failed = run.results.find(({ test, hasPassed }) => !hasPassed && names.has(test.name));
+    const suspect = failed && this.#suspectOf(run, failed);
+    const passed = namesOf(run.results.slice(0, failed && run.results.indexOf(failed)).map(({ test }) => test));
+    for (const fault of run.fired)
+      if (passed.has(fault.test) && !suspect?.faults.includes(fault)) this.states.set(fault, 'tried');
+    if (suspect !== undefined) this.findings.push(suspect);
+    return suspect;
+  }
+
+  /** Gives up the faults that a run without a failure could not reach. */
+  #dropUnreached(run: Run, offered: readonly Fault[]): void {
+    const ran = namesOf(run.results.map(({ test }) => test));
+    const hit = new Set(run.fired.map(({ test }) => test));
+    const missing = new Set(offered.map(({ test }) => test).filter((name) => !ran.has(name)));
+    const givenUp = new Set([...missing].filter((name) => this.#countSkip(name) >= SUITE_LIMITS.skips));
+    for (const fault of offered) {
+      // A fault may have given way to another one in its test, or to a broken watch in any test.
+      const hadItsChance = fault.kind === 'broken-watch' ? hit.size === 0 : !hit.has(fault.test);
+      if (ran.has(fault.test) && hadItsChance) this.states.set(fault, 'absent');
+    }
+    this.#abandon(({ test }) => givenUp.has(test));
+  }
+
+  async #examine(suspect: Finding): Promise<void> {
+    this.#progress(`repeating a failed test with fewer faults, and without: ${suspect.test.name}`);
+    const finding = await investigate(this.suite, suspect);
+    const isDependent = finding.cause === 'flaky' && (await this.#needsPredecessors(suspect));
+    this.findings.pop();
+    if (isDependent) this.#dependent.add(suspect.test.name);
+    else this.#conclude(finding);
+  }
+
+  #suspectOf({ fired, log }: Run, { test, message }: TestResult): Finding {
+    const related = this.#scopeOf(new Set([test.name]));
+    const end = related.findIndex(({ name }) => name === test.name);
+    // Later specs cannot matter, but a Go test ends after its subtests.
+    const scope = test.spec === undefined ? related : related.slice(0, end + 1);
+    const names = namesOf(scope);
+    const faults = fired.filter((fault) => names.has(fault.test));
+    return { suite: this.suite.name, test, scope, faults, cause: 'undecided', message, log };
+  }
+
+  /** Reports whether a test fails without the tests before it, and passes with them. */
+  async #needsPredecessors({ test, scope }: Finding): Promise<boolean> {
+    const all = this.tests.slice(0, this.tests.findIndex(({ name }) => name === test.name) + 1);
+    const names = namesOf(scope);
+    if (all.every(({ name }) => names.has(name))) return false;
+    const passes = async (tests: readonly Test[]): Promise<boolean> =>
+      resultOf(await this.suite.run({ tests, faults: [] }), test)?.hasPassed === true;
+    return !(await passes(scope)) && (await passes(all)) && !(await passes(scope));
+  }
+
+  /** Keeps a finding, and gives up the faults that would only repeat it. */
+  #conclude(finding: Finding): void {
+    const { cause, faults, test } = finding;
+    this.findings.push(finding);
+    for (const fault of faults) {
+      if (cause === 'fault') this.states.set(fault, 'tried');
+      const fields = cause === 'fault' ? SAME_CODE : SAME_WRITES;
+      this.#abandon((other) => fields.every((field) => other[field] === fault[field]));
+    }
+    if (faults.length > 0) return;
+    // The test is unreliable, so it must leave all later runs.
+    const affected = this.tests.filter(({ name }) => namesOf(this.#scopeOf(new Set([name]))).has(test.name));
+    const names = namesOf(affected);
+    this.#abandon((fault) => names.has(fault.test));
+  }
+
+  #abandon(matches: (fault: Fault) => boolean): void {
+    for (const fault of this.pending) if (matches(fault)) this.states.set(fault, 'abandoned');
+  }
+}
+
+const SAME_CODE = ['kind', 'verb', 'resource', 'site'] as const;
+const SAME_WRITES = ['kind', 'verb', 'resource', 'test'] as const;
+
+const namesOf = (tests: readonly Test[]): Set<string> => new Set(tests.map(({ name }) => name));

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { RequestFacts } from '../../fault-injection/link.ts';
+import type { Fault, FaultKind } from '../../fault-suite/fault.ts';
+import { SuiteInjector } from '../../fault-suite/injector.ts';
+import type { RunRequest } from '../../fault-suite/suite.ts';
+import { Watches } from '../../fault-suite/watches.ts';
+
+const PODS = { api: 'kubernetes', group: '', resource: 'pods', subresource: '', namespace: '', name: '' } as const;
+const factsOf = (user: string, verb: string): RequestFacts => ({ ...PODS, user, verb, isWrite: verb !== 'watch' });
+const UPDATE = { sender: 'controller', verb: 'update', resource: 'pods', site: '' } as const;
+const faultAt = (kind: FaultKind, nth = 1, test = 'a'): Fault => ({ ...UPDATE, kind, nth, test });
+
+function start(request: RunRequest) {
+  const state = { test: 'a', onExpired: () => {} };
+  const events: string[] = [];
+  const watches = new Watches((lags) => events.push(lags ? 'lags' : 'caught up'));
+  const injector = new SuiteInjector(request, { watches, currentTest: () => state.test, onFired: () => {} });
+  let reconciles = 0;
+  const write = async (user = `controller=${++reconciles}`): Promise<string> => {
+    const call = injector.linkOf(1).begin(factsOf(user, 'update'), () => {});
+    const admission = await call.admission;
+    const code = admission.type !== 'serve' ? 500 : admission.rewritesFirst ? 409 : 200;
+    return (await call.answer({ code })) === 'deliver' ? String(code) : 'lost';
+  };
+  const watch = (user: string, server = 1): void => {
+    injector.linkOf(server).begin(factsOf(user, 'watch'), (order) => {
+      events.push(order.type === 'pace' ? `pace ${order.delay}` : order.type);
+      if (order.type === 'expire') state.onExpired();
+    });
+  };
+  const writes = async (count: number, user?: string): Promise<string> => {
+    const codes: string[] = [];
+    while (codes.length < count) codes.push(await write(user));
+    return codes.join(' ');
+  };
+  return { state, events, injector, write, writes, watch };
+}
+
+describe("the faults of a suite's run", () => {
+  const faults = [faultAt('failed-write', 1), faultAt('conflict', 2), faultAt('lost-response', 3)];
+
+  it("hit the first attempt of a controller's write in their test", async () => {
+    const { state, writes } = start({ faults });
+    assert.equal(await writes(3, ''), '200 200 200');
+    state.test = 'b';
+    assert.equal(await writes(3), '200 200 200');
+    state.test = 'a';
+    assert.equal(await writes(6), '500 200 409 200 lost 200');
+  });
+
+  it('hit a reconcile once, and a test five times', async () => {
+    assert.equal(await start({ faults }).writes(4, 'controller=same'), '500 200 200 200');
+    const many = [1, 2, 3, 4, 5, 6].map((nth) => faultAt('lost-response', nth));
+    assert.equal(await start({ faults: many }).writes(6), 'lost lost lost lost lost 200');
+  });
+
+  it('are only delays in a control run', async () => {
+    const { writes, injector } = start({ faults, controlDelayMs: 1 });
+    assert.equal(await writes(3), '200 200 200');
+    assert.deepEqual(injector.fired, faults);
+  });
+
+  it("delay only the informers of the write's server, and end before the next test writes", async () => {
+    const { state, events, write, watch } = start({ faults: [faultAt('late-watch')] });
+    watch('informer');
+    watch('informer', 2);
+    watch('');
+    await write();
+    await write('');
+    assert.deepEqual(events.splice(0), ['lags', 'pace hold']);
+    state.test = 'b';
+    await write('');
+    assert.deepEqual(events, ['pace 0', 'caught up']);
+  });
+
+  it("break a resource's watch once", async () => {
+    const { state, events, write, watch } = start({
+      faults: [faultAt('broken-watch'), faultAt('broken-watch', 1, 'b')],
+    });
+    state.onExpired = () => watch('informer');
+    watch('informer');
+    await write();
+    state.test = 'b';
+    await write('');
+    await write();
+    assert.deepEqual(events, ['lags', 'pace hold', 'expire', 'caught up']);
+  });
+});
