@@ -10,7 +10,8 @@
 # shellcheck disable=SC2086,SC2116 # Lists of packages are split into words, and echo joins their lines.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-cache="$PWD/.cache/clients"
+# Some programs record their own path, which must not depend on a link in the checkout.
+cache=$(realpath --canonicalize-missing .cache/clients)
 # The mirror that this machine's apt is set up with; it has every suite.
 # shellcheck disable=SC2016 # apt expands $(SITE).
 mirror="${KEELSON_DEBIAN_MIRROR:-$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | grep -m1 -E '/debian/?$' || true)}"
@@ -129,7 +130,7 @@ from_conda() { # name packages
 from_pypi() { # name requirements
   ! cmp --silent "$cache/$1/.done" "$2" || return 0
   echo "clients: fetching the Python packages of $2" >&2
-  python3 -m venv --clear "$(realpath "$cache")/$1"
+  python3 -m venv --clear "$cache/$1"
   "$cache/$1/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --only-binary :all: -r "$2" >&2
   cp "$2" "$cache/$1/.done"
 }
