@@ -38,6 +38,8 @@ for (const [what, running, waiting, idleCores, expected] of [
   ['busy jobs do not', 'normal:1 normal:1', 'normal:1', 0, undefined],
   ['the shortest job uses idle time', 'normal:1 normal:1', 'normal:1 normal:0.9', 1, 'normal:0.9'],
   ['the number of jobs has a limit', 'normal:0 normal:0 normal:0 normal:0', 'normal:0', 2, undefined],
+  ['a test with machines waits for another', 'highest:1', 'highest:1 normal:1', 1, 'normal:1'],
+  ['and counts twice', 'highest:0 normal:0 normal:0', 'normal:0', 2, undefined],
   ['a job larger than the machine runs', '', 'normal:9', 0, 'normal:9'],
   ['a simulation runs beside busy jobs', 'normal:1 normal:1', 'normal:1 low:1', 0, 'low:1'],
   ['a second one waits', 'normal:1 normal:1 low:1', 'normal:1 low:1', 0, undefined],

@@ -5,8 +5,8 @@ import { listTests } from './dependencies.mjs';
 import { isAcceptance, planJobs } from './plan.mjs';
 
 const PATH = 'test/costs.tsv';
-/** The sum with which `.ci/run` takes at most about 70 minutes on two cores. With 7,200, it has taken 53 to 62 minutes. */
-const BUDGET_CPU_SECONDS = 8250;
+/** With a sum of 7,200, `.ci/run` has taken 53 to 62 minutes on two cores; with 8,200 and no caches, 82. */
+const BUDGET_CPU_SECONDS = 7950;
 
 /** `seconds` omits the waits for a free core. @typedef {{ seconds: number, cpuSeconds: number }} Cost */
 

@@ -69,12 +69,14 @@ export const TIMED = [
 ].map((name) => `conformance/${name}`);
 /** The files that only compute, and have no deadline in real time. They use the CPU time that the others leave. */
 const SIMULATED = /\/sim-[\w-]+$/;
+/** The files that boot several machines, which take half a core even while their test makes no progress. */
+const MACHINES = /^conformance\/machines\//;
 /** The files that measure or change the state of their process. */
 const OWN_PROCESS =
   /\/(?:after-collection|after-compaction|collect-buffers|process-metrics|server-sources|slab-pool|start-cluster|store-link|unread)$/;
 const MAX_GROUP_FILES = 30;
 
-/** @typedef {'low' | 'normal' | 'high' | 'exclusive'} Priority */
+/** @typedef {'low' | 'normal' | 'high' | 'highest' | 'exclusive'} Priority */
 /** One process. @typedef {{ name: string, files: string[], priority: Priority }} Job */
 
 /** Reports whether a file needs more than Node and the checkout. @param {string} file */
@@ -103,7 +105,9 @@ export function planJobs(files, { isolate = false, release = false } = {}) {
   const own = files.filter((file) => isolate || isAcceptance(file) || OWN_PROCESS.test(file));
   /** @param {string} file @returns {Priority} */
   const priorityOf = (file) => {
-    if (TIMED.includes(file)) return release ? 'exclusive' : 'high';
+    if (TIMED.includes(file) && release) return 'exclusive';
+    if (MACHINES.test(file)) return 'highest';
+    if (TIMED.includes(file)) return 'high';
     return SIMULATED.test(file) ? 'low' : 'normal';
   };
   return [

@@ -4,6 +4,8 @@ import { isConformance } from './plan.mjs';
 import { withSourceLines } from './stack.mjs';
 
 const MARKS = { pass: '✔', fail: '✖', skip: 'skipped', note: 'ℹ' };
+/** The number of processes whose cost the summary repeats. */
+const COSTLIEST = 12;
 
 /** @typedef {import('./plan.mjs').Job} Job */
 
@@ -12,7 +14,8 @@ export class Report {
   #options;
   #print;
   #counts = { pass: 0, skip: 0 };
-  #cpuSeconds = 0;
+  /** @type {{ name: string, cpuSeconds: number }[]} */
+  #costs = [];
   /** @type {{ job: Job, files: string[], text: string }[]} */
   #failures = [];
   /** The jobs that have reported all their tests. @type {Set<Job>} */
@@ -46,7 +49,7 @@ export class Report {
       const text = `${job.name}: ${failure ?? 'the process exited without reporting all tests'}\n${indent(output)}`;
       this.#fail({ job, files: job.files, text });
     }
-    this.#cpuSeconds += usage?.cpuSeconds ?? 0;
+    if (usage !== undefined) this.#costs.push({ name: job.name, cpuSeconds: usage.cpuSeconds });
     this.#print(`${hasFailed() ? 'FAIL' : 'ok  '} ${job.name} (${times(seconds, usage?.cpuSeconds)})\n`);
     return !hasFailed();
   }
@@ -55,6 +58,7 @@ export class Report {
   close() {
     const { pass, skip } = this.#counts;
     const failed = this.#failures.length;
+    this.#printCostliest();
     if (failed > 0) {
       // Some CI systems keep only the end of a long output.
       this.#print(`\nFailures:\n${this.#failures.map(({ text }) => `\n${MARKS.fail} ${text}`).join('')}`);
@@ -65,8 +69,16 @@ export class Report {
         this.#print(`If a file passes alone, an earlier one may have changed its process: npm test -- ${shared}/\n`);
     }
     if (pass + skip + failed === 0) this.#print('keelson: no test has run\n');
-    this.#print(`\n${times(process.uptime(), this.#cpuSeconds)}\n${pass} passed, ${failed} failed, ${skip} skipped\n`);
+    const cpuSeconds = this.#costs.reduce((sum, cost) => sum + cost.cpuSeconds, 0);
+    this.#print(`\n${times(process.uptime(), cpuSeconds)}\n${pass} passed, ${failed} failed, ${skip} skipped\n`);
     return failed === 0 && pass + skip > 0;
+  }
+
+  #printCostliest() {
+    if (this.#costs.length <= COSTLIEST) return;
+    const costliest = this.#costs.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, COSTLIEST);
+    const texts = costliest.map(({ name, cpuSeconds }) => `${name} ${cpuSeconds.toFixed(0)} s`);
+    this.#print(`\nMost CPU time: ${texts.join(', ')}\n`);
   }
 
   /** @param {{ job: Job, files: string[], text: string }} failure */
