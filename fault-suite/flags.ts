@@ -23,6 +23,6 @@ export const CHAOS_SUITE_FLAGS = {
       replay: { type: 'file', help: 'run only the test and the faults of a replay file' },
     },
   ),
-  'require-complete': { type: 'switch', help: 'exit with code 2 if the verdict is INCOMPLETE', group: 'Results' },
+  'require-complete': CHAOS_SESSION_FLAGS['require-complete'],
   'report-dir': { ...CHAOS_SESSION_FLAGS['report-dir'], help: 'folder for the logs and replay files of failed tests' },
 } as const;

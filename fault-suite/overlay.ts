@@ -13,7 +13,11 @@ import { SUITE_LIMITS } from './limits.ts';
  */
 export function writeOverlay(folder: string, directory: string, flags = ''): string {
   const replacements = readOverlay(directory, flags);
-  mkdirSync(folder, { recursive: true });
+  try {
+    mkdirSync(folder, { recursive: true });
+  } catch (error) {
+    throw new UsageError(`cannot create the overlay's folder: ${messageOf(error)}`);
+  }
   for (const [index, { host, files, hasGinkgo }] of findTestPackages(directory).entries()) {
     for (const { path } of files) {
       const source = readFileSync(replacements.get(path) || path, 'utf8');

@@ -1,4 +1,4 @@
-import type { Case, Finding } from './finding.ts';
+import type { Case, Cause, Finding } from './finding.ts';
 import { SUITE_LIMITS } from './limits.ts';
 import { resultOf, type Suite } from './suite.ts';
 import type { Problem, Work } from './verdict.ts';
@@ -26,9 +26,9 @@ export function replay(suites: readonly Suite[], given: Case): Work {
       if (result.hasPassed) continue;
       const suspect: Finding = { ...given, cause: 'undecided', message: result.message, log: faulty.log };
       findings = [suspect];
-      const isCaused = faulty.fired.length > 0 && resultOf(await suite.run({ tests, faults: [] }), test)?.hasPassed;
-      findings = [isCaused ? { ...suspect, cause: 'fault' } : { ...suspect, cause: 'broken', faults: [] }];
-      if (!isCaused) tried = 0;
+      const cause = faulty.fired.length === 0 ? 'broken' : await causeOf(suite, given);
+      findings = [{ ...suspect, cause, faults: cause === 'broken' ? [] : faults }];
+      if (cause === 'broken') tried = 0;
       return;
     }
     if (tried < faults.length)
@@ -45,4 +45,10 @@ export function replay(suites: readonly Suite[], given: Case): Work {
       tests: { hit: Math.min(tried, 1), all: 1 },
     }),
   };
+}
+
+async function causeOf(suite: Suite, { test, scope: tests, faults }: Case): Promise<Cause> {
+  const [controlDelayMs] = SUITE_LIMITS.controlDelaysMs;
+  if (resultOf(await suite.run({ tests, faults, controlDelayMs }), test)?.hasPassed) return 'fault';
+  return resultOf(await suite.run({ tests, faults: [] }), test)?.hasPassed ? 'timing' : 'broken';
 }

@@ -20,7 +20,7 @@ export interface SuiteReport {
   readonly outcome: Outcome;
   readonly text: string;
   /** For `-o json`. */
-  readonly data: unknown;
+  readonly data: object;
 }
 
 type SavedFinding = Omit<Finding, 'test' | 'scope' | 'log'> & { test: string; log: string; replay: string | undefined };

@@ -20,6 +20,7 @@ export class TestOutput {
   readonly #specCounts = new Map<string, number>();
   #current: OpenTest | undefined;
   #panic: string | undefined;
+  #messageLines = 0;
 
   /** The name of the running test. */
   get current(): string | undefined {
@@ -54,6 +55,9 @@ export class TestOutput {
     if (/^(?:panic|fatal error): /.test(line)) this.#panic ??= line;
     const open = this.#current;
     if (open === undefined || open.test.spec !== undefined || !line.startsWith('    ')) return;
+    // The start of a message says the most. Its further lines are indented twice.
+    this.#messageLines = line.startsWith('        ') ? this.#messageLines + 1 : 1;
+    if (this.#messageLines > SUITE_LIMITS.messageLines / 2) return;
     if (open.message.push(line.slice(4)) > SUITE_LIMITS.messageLines) open.message.shift();
   }
 

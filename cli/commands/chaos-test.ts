@@ -6,8 +6,9 @@ import { CHAOS_SUITE_FLAGS } from '../../fault-suite/flags.ts';
 import { prepareEnvtestFolder } from '../envtest/folder.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { SERVER_FLAGS } from '../flags/envtest-flags.ts';
+import { addReport } from './chaos-run.ts';
 import { leafCommand } from './leaf.ts';
-import { addOutput, say } from './output.ts';
+import { say } from './output.ts';
 
 /** `keelson chaos test`: runs an envtest suite under faults. */
 export function chaosTestCommand(exit: (code: number) => void): Command {
@@ -21,7 +22,7 @@ export function chaosTestCommand(exit: (code: number) => void): Command {
     .option('--write-overlay <DIR>', 'only write the overlay for go test -c -overlay, and print its path');
   const servers = addSettings(command, SERVER_FLAGS);
   const given = addSettings(command, CHAOS_SUITE_FLAGS);
-  const print = addOutput(command.optionsGroup('Results:'));
+  const finish = addReport(command, exit);
   command.addHelpText(
     'after',
     `
@@ -44,8 +45,6 @@ Examples:
       flags: [...servers].map(([name, value]) => `--${name}=${value}`),
       prepare: () => prepareEnvtestFolder(new Map([...servers, ['exit-with-test', 'true']])),
     });
-    print(report.data, report.text);
-    const incomplete = flags.get('require-complete') ? 2 : 0;
-    exit({ passed: 0, incomplete, failed: 1, error: 2, interrupted: 130 }[report.outcome]);
+    await finish({ ...report, requiresComplete: flags.get('require-complete') });
   });
 }

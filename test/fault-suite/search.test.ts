@@ -101,6 +101,8 @@ describe('the search in a suite', () => {
         assert.equal(await verdictOf(replay([suite], finding)), `failed, b fault ${kind}@b${nth}`);
         assert.equal(await verdictOf(replay([model(() => false)], finding)), 'passed');
         assert.equal(await verdictOf(replay([model(() => true)], finding)), 'error, b broken');
+        const racy = model((at) => at.isDelayed || at.faults.length > 0);
+        assert.equal(await verdictOf(replay([racy], finding)), `incomplete, b timing ${kind}@b${nth}`);
         assert.equal(await verdictOf(replay([model(() => undefined)], finding)), 'error');
       }
   });
@@ -121,6 +123,20 @@ describe('the search in a suite', () => {
       await assert.rejects(work.run(), /stopped/);
       assert.equal(outcomeOf(work.evidence()), last === 2 || last === 3 ? 'incomplete' : 'error');
     }
+  });
+
+  it('counts the finished tests of a run that is cut short', async () => {
+    const whole = model((at) => has(at, 'failed-write@d1'));
+    const run: Suite['run'] = async (request) => {
+      const part = await whole.run(request);
+      if (request.onCutShort === undefined) return part;
+      request.onCutShort(part);
+      return assert.fail('stopped');
+    };
+    const work = searchOf({ ...whole, run });
+    await assert.rejects(work.run(), /stopped/);
+    assert.equal(work.evidence().faults.tried, 6);
+    assert.equal(work.evidence().findings[0]?.cause, 'undecided');
   });
 
   it('says what to do if only the tests write', async () => {

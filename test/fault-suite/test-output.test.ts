@@ -23,6 +23,7 @@ describe("a test binary's output", () => {
     ],
     'a failed BeforeSuite': ['^=== RUN   T|^--- FAIL: T (0s)', 'T: '],
     'a panic': ['^=== RUN   T|^=== SPEC ["a","a"]|panic: nil map', 'a: panic: nil map'],
+    'a long message': [`^=== RUN   T|    no${'|        x'.repeat(20)}|^--- FAIL: T`, `T: no${',    x'.repeat(5)}`],
     'an exit': ['^=== RUN   T', 'T: exited'],
     'a line that was cut': ['^=== RUN   T|^=== SPEC ["a|^=== END passed|^--- PASS: T (0s)', ''],
   };
