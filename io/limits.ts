@@ -25,6 +25,11 @@ export const IO_LIMITS = {
   exitProbes: 3,
   exitProbeTimeoutMs: 1000,
   exitProbeHoldMs: 50,
+  /** After this time, a peer's last addresses replace the answer of the name service. */
+  freshLookupMs: 250,
+  /** Further names fail at once. */
+  maxLookups: 256,
+  rememberedNamesBytes: 256 * 1024,
   /** Zeros are written in pieces of this size when a file's space is reserved. */
   allocateChunkBytes: 1024 * 1024,
   /** Maximum passwords waiting for the hashing thread. Further ones are rejected. */

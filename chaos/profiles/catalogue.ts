@@ -12,6 +12,7 @@ import { leases } from './leases.ts';
 import { life } from './life.ts';
 import { members } from './members.ts';
 import { minority } from './minority.ts';
+import { nameService } from './name-service.ts';
 import type { ProfileName } from './names.ts';
 import type { Profile } from './profile.ts';
 import { reconfigured } from './reconfigured.ts';
@@ -40,6 +41,7 @@ export const PROFILES = {
   life,
   members,
   minority,
+  'name-service': nameService,
   reconfigured,
   rot,
   'degraded-master': degradedMaster,

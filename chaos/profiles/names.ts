@@ -26,6 +26,7 @@ export const PROFILE_NAMES = [
   'archive-lifecycle',
   'takeover',
   'silent-master',
+  'name-service',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -7,6 +7,8 @@ import type { World } from '../sim/world.ts';
 export interface Profile {
   /** The situation that the profile causes. */
   readonly story: string;
+  /** No seed selects the profile. That also holds for most with a guest or a scenario. */
+  readonly isByName?: true;
   /** The parts of the plan that the profile fixes; the rest is drawn. */
   readonly plan: Partial<Omit<Plan, 'seed' | 'profile'>>;
   /** A scripted sequence of faults, in addition to the plan's. It ends when `world.isOver`. */

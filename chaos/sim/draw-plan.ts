@@ -20,7 +20,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
 }
 
-const DRAWN_PROFILES = PROFILE_NAMES.filter((name) => !('guest' in PROFILES[name] || 'scenario' in PROFILES[name]));
+const DRAWN_PROFILES = PROFILE_NAMES.filter(
+  (name) => !['isByName', 'guest', 'scenario'].some((key) => key in PROFILES[name]),
+);
 /** The profiles with a guest that are drawn too. API servers cost a hundred times as much, and run only by name. */
 const ARCHIVE_PROFILES: readonly ProfileName[] = ['archive', 'archive-leaders'];
 

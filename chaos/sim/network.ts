@@ -1,8 +1,10 @@
 import type { Prng } from '../../base/prng.ts';
 import { type Connection, type Network, NetworkError } from '../../io/interfaces.ts';
+import { NameLookups } from '../../io/name-lookups.ts';
 import type { SimClock } from './clock.ts';
 import { SimConnection } from './connection.ts';
 import { SIM_NETWORK_LIMITS } from './limits.ts';
+import type { SimNameService } from './name-service.ts';
 
 export interface SimNetworkOptions {
   readonly clock: SimClock;
@@ -69,6 +71,8 @@ export class SimNetwork {
    * they move at once, which fits more faults into a short run.
    */
   backsOff = false;
+  /** If it is set, processes that start later must look up the hosts to which they connect. */
+  names: SimNameService | undefined;
   readonly #clock: SimClock;
   readonly #prng: Prng;
   readonly #listeners = new Map<string, Listener>();
@@ -112,9 +116,15 @@ export class SimNetwork {
     const crashes = this.#crashes.get(host);
     const unlessCrashed = <T>(work: () => Promise<T>): Promise<T> =>
       this.#crashes.get(host) === crashes ? work() : new Promise<T>(() => undefined);
+    const lookups = this.names && new NameLookups(this.names.createResolver(), this.#clock);
+    const connect = (address: string, timeoutMs: number): Promise<Connection> =>
+      unlessCrashed(() => this.#connect(host, address, timeoutMs));
     return {
       listen: (address, accept) => unlessCrashed(() => this.#listen(host, address, accept)),
-      connect: (address, { timeoutMs }) => unlessCrashed(() => this.#connect(host, address, timeoutMs)),
+      connect: (address, { timeoutMs }) =>
+        lookups === undefined
+          ? connect(address, timeoutMs)
+          : this.#lookUp(lookups, address, timeoutMs).then((leftMs) => connect(address, leftMs)),
     };
   }
 
@@ -176,6 +186,7 @@ export class SimNetwork {
   /** Heals all links, and delivers the waiting data. */
   heal(): void {
     this.#messageFaults = NO_MESSAGE_FAULTS;
+    this.names?.heal();
     this.#cuts.clear();
     this.#refusing.clear();
     this.#filtered.clear();
@@ -237,6 +248,18 @@ export class SimNetwork {
         if (this.#listeners.get(bound) === listener) this.#listeners.delete(bound);
       },
     };
+  }
+
+  /** Returns the time that is left for connecting. Nothing answers at a host's earlier address. */
+  async #lookUp(lookups: NameLookups, address: string, timeoutMs: number): Promise<number> {
+    const name = address.slice(0, address.lastIndexOf(':'));
+    const endMs = this.#clock.nowMs() + timeoutMs;
+    const timeout = this.#clock.sleep(timeoutMs).then(() => undefined);
+    const found = await Promise.race([lookups.currentOrLast(name).catch(() => []), timeout]);
+    if (found?.length === 0) throw new NetworkError('BAD_ADDRESS', address, 'the name has no address');
+    if (found?.[0] === this.names?.addressOf(name)) return endMs - this.#clock.nowMs();
+    await timeout;
+    throw new NetworkError('TIMEOUT', address, `no connection within ${timeoutMs} ms`);
   }
 
   async #connect(host: string, address: string, timeoutMs: number): Promise<Connection> {

@@ -5,6 +5,7 @@ import { IO_LIMITS } from '../limits.ts';
 import { formatAddress, parseAddress } from './address.ts';
 import { NodeConnection } from './connection.ts';
 import { toNetworkError } from './network-error.ts';
+import { lookUpPeer } from './resolver.ts';
 import { certificateOf, isGoodFor, refusalOf } from './tls/refusal.ts';
 import { createSecureServer, type RejectedConnection } from './tls/server.ts';
 import type { TlsSource } from './tls/source.ts';
@@ -80,12 +81,12 @@ function addressOf(server: Server): string {
 /** Connects and completes any TLS handshake. Fails with TIMEOUT after `timeoutMs`. */
 async function dial(address: string, tls: TlsSource | undefined, timeoutMs: number): Promise<Socket> {
   const { host, port } = parseAddress(address);
+  const target = { host, port, lookup: lookUpPeer };
   const timeout = AbortSignal.timeout(timeoutMs);
-  if (tls === undefined) return connected(connectTcp({ host, port }), 'connect', address, timeout);
+  if (tls === undefined) return connected(connectTcp(target), 'connect', address, timeout);
   const { client: secureContext, revoked } = await tls.current();
   const socket: TLSSocket = connectTls({
-    host,
-    port,
+    ...target,
     secureContext,
     ...(isIP(host) === 0 ? { servername: host } : {}),
     rejectUnauthorized: tls.settings.trustAnyServer !== true,

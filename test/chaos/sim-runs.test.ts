@@ -23,6 +23,13 @@ test('seeds that once found a bug', async () => {
   }
 });
 
+test('members keep their quorum while the name service fails', async () => {
+  for (const seed of variants(FIXED_SEEDS, 2)) {
+    const report = await runSeed(seed, { profile: 'name-service' });
+    assert.deepEqual(report.findings, [], `${replay(seed)} --profile name-service`);
+  }
+});
+
 test('fixed seeds, and before a release fresh seeds of its commit', async () => {
   const seeds = variants([...FIXED_SEEDS, ...freshSeeds(process.cwd(), 200)], FIXED_SEEDS.length);
   let acknowledged = 0;

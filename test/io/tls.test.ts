@@ -7,8 +7,8 @@ import { after, before, suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ConnectionOptions, connect, createServer as createTlsServer } from 'node:tls';
 import { createNodeNetwork, nodeNetwork } from '../../io/node/network.ts';
+import type { Resolver } from '../../io/node/resolver.ts';
 import { cipherOf } from '../../io/node/tls/cipher-suites.ts';
-import type { Resolver } from '../../io/node/tls/refusal.ts';
 import { revokedSerials } from '../../io/node/tls/revocation.ts';
 import { createSecureServer, type RejectedConnection, type SecureServerOptions } from '../../io/node/tls/server.ts';
 import type { TlsSettings } from '../../io/node/tls/settings.ts';
@@ -193,8 +193,11 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     const wild = await authority.issue('wild', { commonName: 'w', names: ['DNS:*.example'] });
     const elsewhere = await authority.issue('elsewhere', { commonName: 'e', names: ['IP:10.9.8.7'] });
     const resolver: Resolver = {
-      namesOf: async () => ['host.example'],
-      addressesOf: async (name) => (name === 'alice.example' ? ['127.0.0.1'] : ['10.0.0.1']),
+      namesOf: async () => ['host.other', 'host.example'],
+      addressesOf: async (name) => {
+        if (name === 'silent.example') await new Promise(() => undefined);
+        return name === 'alice.example' ? ['127.0.0.1'] : ['10.0.0.1'];
+      },
     };
     const endpoint = await startEndpoint({ checkRemoteAddress: true }, { resolver });
     for (const [who, mayEnter] of [
@@ -202,6 +205,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
       [bob, true],
       [alice, true],
       [wild, true],
+      [await authority.issue('shared', { commonName: 's', names: ['DNS:silent.example', 'DNS:alice.example'] }), true],
       [elsewhere, false],
       [await authority.issue('far', { commonName: 'f', names: ['DNS:far.example', 'IP:10.9.8.7'] }), false],
     ] as const)

@@ -1,17 +1,9 @@
 import { X509Certificate } from 'node:crypto';
-import { lookup, lookupService } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { type Resolver, systemResolver } from '../resolver.ts';
 import { serialOf } from './revocation.ts';
 import type { TlsSettings } from './settings.ts';
-
-/** Resolves names. Defaults to the system's resolver; tests supply their own. */
-export interface Resolver {
-  /** Returns the names of an address, if any. */
-  namesOf(address: string): Promise<readonly string[]>;
-  /** Returns the addresses of a name, if any. */
-  addressesOf(name: string): Promise<readonly string[]>;
-}
 
 /**
  * Returns the reason to reject a peer after a successful handshake, if any.
@@ -20,7 +12,10 @@ export interface Resolver {
 export async function refusalOf(
   socket: TLSSocket,
   settings: TlsSettings,
-  { revoked, resolver = SYSTEM }: { readonly revoked: ReadonlySet<string> | undefined; readonly resolver?: Resolver },
+  {
+    revoked,
+    resolver = systemResolver,
+  }: { readonly revoked: ReadonlySet<string> | undefined; readonly resolver?: Resolver },
 ): Promise<string | undefined> {
   const shown = shownBy(socket);
   const { allowedNames = [], allowedHostnames = [] } = settings;
@@ -91,19 +86,21 @@ async function addressRefusal(
 }
 
 /**
- * Reports whether `address` matches one of `names`, by reverse and then forward lookup. Wildcards match only in
- * reverse.
+ * Reports whether `address` matches one of `names`. Wildcards match only its reverse names. The first match decides,
+ * because members may share a certificate, and the name of a dead one may get no answer.
  */
-async function hasOneOf(address: string, names: readonly string[], resolver: Resolver): Promise<boolean> {
-  const own = await resolver.namesOf(address);
-  const isNamed = names.some((name) =>
-    name.startsWith('*.') ? own.some((each) => each.endsWith(name.slice(1))) : own.includes(name),
-  );
-  if (isNamed) return true;
-  for (const name of names) {
-    if (!name.startsWith('*.') && (await resolver.addressesOf(name)).includes(address)) return true;
-  }
-  return false;
+function hasOneOf(address: string, names: readonly string[], resolver: Resolver): Promise<boolean> {
+  const isNamed = (own: string): boolean =>
+    names.some((name) => (name.startsWith('*.') ? own.endsWith(name.slice(1)) : own === name));
+  const matches = [
+    resolver.namesOf(address).then((own) => own.some(isNamed)),
+    ...names
+      .filter((name) => !name.startsWith('*.'))
+      .map(async (name) => (await resolver.addressesOf(name)).includes(address)),
+  ];
+  return new Promise((resolve) => {
+    void Promise.all(matches.map(async (match) => (await match) && resolve(true))).then(() => resolve(false));
+  });
 }
 
 function alternativeNamesIn({ subjectAltName = '' }: X509Certificate): {
@@ -121,20 +118,3 @@ function alternativeNamesIn({ subjectAltName = '' }: X509Certificate): {
 function addressOf({ remoteAddress = '' }: TLSSocket): string {
   return remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
 }
-
-const SYSTEM: Resolver = {
-  namesOf: async (address) => {
-    try {
-      return [(await lookupService(address, 0)).hostname.replace(/\.$/, '')];
-    } catch {
-      return [];
-    }
-  },
-  addressesOf: async (name) => {
-    try {
-      return (await lookup(name, { all: true })).map(({ address }) => address);
-    } catch {
-      return [];
-    }
-  },
-};

@@ -2,9 +2,10 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { IO_LIMITS } from '../../limits.ts';
 import { formatAddress } from '../address.ts';
+import type { Resolver } from '../resolver.ts';
 import { endWhenExpired } from './expiry.ts';
 import type { TlsMaterial } from './material.ts';
-import { type Resolver, refusalOf } from './refusal.ts';
+import { refusalOf } from './refusal.ts';
 import type { TlsSource } from './source.ts';
 import { trackTrust } from './trust.ts';
 
