@@ -71,9 +71,10 @@ export function publicClient(member: Member): KvClient {
 /**
  * Returns the client for the member's health checks. It allows linearizable reads on a learner, which does not serve
  * them but is healthy if it could. Source: etcd api/etcdhttp/health.go, which bypasses the learner check.
+ * Its serializable reads do not wait for other founders or for a snapshot, which a restart would only delay.
  */
 export function healthClient(member: Member): KvClient {
-  return new LocalClient(member, new Access(member, { isOwn: true }), { readsAsLearner: true });
+  return new LocalClient(member, new Access(member, { isOwn: true }), { isHealthCheck: true });
 }
 
 class LocalClient implements KvClient {
@@ -82,19 +83,21 @@ class LocalClient implements KvClient {
   readonly #snapshots: EtcdSnapshots;
   readonly #cluster: LocalCluster;
   readonly #ticker: Ticker;
-  readonly #readsAsLearner: boolean;
+  readonly #isHealthCheck: boolean;
 
-  constructor(member: Member, access: Access, { readsAsLearner = false } = {}) {
+  constructor(member: Member, access: Access, { isHealthCheck = false } = {}) {
     this.#member = member;
     this.#access = access;
     this.#snapshots = new EtcdSnapshots(member);
     this.#cluster = new LocalCluster(member);
     this.#ticker = new Ticker(member.io.clock, member.times.tickMs);
-    this.#readsAsLearner = readsAsLearner;
+    this.#isHealthCheck = isHealthCheck;
   }
 
   async range(request: RangeRequest, options?: CallOptions): Promise<RangeResponse> {
     checkRangeRequest(request);
+    if (this.#isHealthCheck && request.serializable && !(this.#member.isFounded && this.#member.machine.hasValues))
+      return { header: this.#member.header(0), kvs: [], more: false, count: 0 };
     if (!request.serializable) await this.#barrier(options);
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
     const known = this.#access.identify(options);
@@ -385,7 +388,7 @@ class LocalClient implements KvClient {
 
   /** Throws on a learner, which serves only serializable reads. Source: etcd, isRPCSupportedForLearner. */
   #assertVoter(): void {
-    if (this.#member.isLearner && !this.#readsAsLearner) throw new StoreError('LEARNER_UNSUPPORTED');
+    if (this.#member.isLearner && !this.#isHealthCheck) throw new StoreError('LEARNER_UNSUPPORTED');
   }
 }
 

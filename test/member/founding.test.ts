@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { after, test } from 'node:test';
+import { healthClient } from '../../member/clients/local-client.ts';
 import { missingText } from '../../member/start/forgotten.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
+import { healthReason, livenessChecks } from '../../rpc/health-checks.ts';
 import { destroyClusters, freePort, RealCluster, until } from './kit.ts';
 
 after(destroyClusters);
@@ -34,6 +36,10 @@ test('founders wait for the last one, whose disk could hold an older cluster', T
     .range({ ...EMPTY_RANGE_REQUEST, key: 'a', serializable: true }, { timeoutMs: 700 });
   await assert.rejects(early, { code: 'DEADLINE_EXCEEDED' });
   assert.equal(cluster.member('m1').raftStatus().term, 1, 'nobody has voted');
+  const health = healthClient(cluster.member('m1'));
+  for (const { run } of livenessChecks(health)) assert.equal(await run(), undefined);
+  assert.equal(await healthReason(health, { serializable: true, excludedAlarms: new Set() }), undefined);
+  assert.equal(await healthReason(health, { serializable: false, excludedAlarms: new Set() }), 'RAFT NO LEADER');
   await cluster.start('m3');
   await put(cluster, 'm1', 'a');
   await until(() => has(cluster, 'm3', 'a'));
