@@ -12,11 +12,29 @@ const OWN =
   /^(FORMAT|FOUNDING|WAL_DIR|REJOIN|REMOVED|SECEDED|ASIDE|backend|wal|snapshots|checkpoint|fixtures|restoring|restored|damaged-\d+)(\..*)?$/;
 /** Names created by file systems, mounts and locks. A directory with only these counts as empty. */
 const IGNORED = /^(\..*|lost\+found|LOCK(\..*)?)$/;
+/** Files of a store, such as a log or a snapshot. Beside them, a new store would look as if it had lost their data. */
+const OF_A_STORE = /^(db|CURRENT)$|\.(db|wal|snap|sst)(\.|$)/;
 
 /** Reports whether a name is ignored when deciding if a directory is empty. */
 export function isIgnoredName(name: string): boolean {
   return IGNORED.test(name);
 }
+
+/** Lists a directory without the files that belong to no store, such as those of a start script. Errors: DiskError. */
+export async function listPossibleData(disk: Disk, dataDir: string): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const name of await disk.list(dataDir)) {
+    if (isIgnoredName(name)) continue;
+    if (OWN.test(name) || OF_A_STORE.test(name) || !(await isFile(disk, join(dataDir, name)))) names.push(name);
+  }
+  return names;
+}
+
+const isFile = (disk: Disk, path: string): Promise<boolean> =>
+  disk.list(path).then(
+    () => false,
+    (error: unknown) => error instanceof DiskError && error.code === 'NOT_DIRECTORY',
+  );
 
 /** The kind of a directory, determined from the names in it. */
 export type DirectoryKind = 'empty' | 'member' | 'etcd' | 'strange';
@@ -27,7 +45,7 @@ export type DirectoryKind = 'empty' | 'member' | 'etcd' | 'strange';
  */
 export async function kindOfDirectory(disk: Disk, dataDir: string): Promise<DirectoryKind> {
   if (!(await disk.exists(dataDir))) return 'empty';
-  const names = (await disk.list(dataDir)).filter((name) => !isIgnoredName(name));
+  const names = await listPossibleData(disk, dataDir);
   if (names.some((name) => OWN.test(name) && name !== 'fixtures')) return 'member';
   if (names.includes('member') && (await isEtcds(disk, dataDir))) return 'etcd';
   return names.every((name) => name === 'fixtures') ? 'empty' : 'strange';
@@ -101,7 +119,7 @@ async function assertRestored(disk: Disk, dataDir: string): Promise<void> {
 }
 
 async function strange(disk: Disk, dataDir: string): Promise<StoreError> {
-  const names = (await disk.list(dataDir)).filter((name) => !isIgnoredName(name));
+  const names = await listPossibleData(disk, dataDir);
   const more = names.length > 3 ? ` and ${names.length - 3} more` : '';
   return new StoreError(
     'INTERNAL',

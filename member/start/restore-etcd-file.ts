@@ -7,7 +7,7 @@ import { type Imported, type ImportOptions, importRows } from '../../storage/etc
 import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
-import { isIgnoredName, lockDirectories } from './data-directory.ts';
+import { listPossibleData, lockDirectories } from './data-directory.ts';
 import { dropFounding } from './founding-record.ts';
 import { RESTORING, restoreInside } from './restored-directory.ts';
 import { openMember } from './startup.ts';
@@ -133,10 +133,10 @@ async function takeEmpty(
   }
 }
 
-/** Reports whether a directory has nothing but generated certificates and the leftovers of an interrupted restore. */
+/** Reports whether a directory has no data but generated certificates and the leftovers of an interrupted restore. */
 export async function isRestorable(disk: Disk, dataDir: string): Promise<boolean> {
   if (!(await disk.exists(dataDir))) return true;
-  return (await disk.list(dataDir)).every((name) => isIgnoredName(name) || name === RESTORING || name === 'fixtures');
+  return (await listPossibleData(disk, dataDir)).every((name) => name === RESTORING || name === 'fixtures');
 }
 
 async function assertEmpty(disk: Disk, dataDir: string): Promise<void> {

@@ -44,7 +44,9 @@ const DIRECTORIES: readonly (readonly [readonly string[], string, RegExp | undef
   [['lost+found/x', '.snapshot/x', 'fixtures/peer/cert.pem'], 'empty', undefined],
   [['member/snap/db'], 'etcd', /is an etcd data directory.*keelson snapshot import --from .* --name m1 /],
   [['member/notes.txt'], 'strange', /is not a Keelson data directory and is not empty \(it has member\)/],
-  [['a', 'b', 'c', 'd', 'e'], 'strange', /\(it has a, b, c and 2 more\): choose an empty directory/],
+  [['new_member_envs', 'member_id'], 'empty', undefined],
+  [['notes.txt', 'backup.db'], 'strange', /\(it has backup\.db\)/],
+  [['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], 'strange', /\(it has a, b, c and 2 more\): choose an empty directory/],
   [['restoring/backend/CURRENT'], 'member', /a restore into .* was interrupted: run it again/],
 ];
 
