@@ -19,6 +19,26 @@ export interface EtcdDirectory {
   readonly walDir?: string;
 }
 
+interface Database {
+  readonly digest: Buffer;
+  /** The index of the last applied entry. */
+  readonly applied: number;
+  readonly members: number;
+}
+
+export interface InspectedDirectory extends Database {
+  /** The entries that only the log has. None of them changes the store. */
+  readonly laterEntries: number;
+  /** Rejects if the database has changed since. */
+  confirm(): Promise<void>;
+}
+
+/** The folder in a data directory that has all of etcd's files. */
+export const ETCD_FOLDER = 'member';
+
+/** Returns the path of etcd's database. */
+export const databaseOf = (dataDir: string): string => join(dataDir, ETCD_FOLDER, 'snap', 'db');
+
 /**
  * Founds a member from an etcd data directory, which is not modified. The import is rejected if etcd's WAL has changes
  * that its database lacks, because they would be lost. A cleanly stopped etcd has none.
@@ -29,28 +49,32 @@ export async function importEtcdDirectory(
   io: MemberIo,
   from: EtcdDirectory & ImportOptions,
 ): Promise<Imported> {
-  const { disk } = io;
-  const path = join(from.dataDir, 'member', 'snap', 'db');
-  if (!(await disk.exists(path)))
-    throw new StoreError('INTERNAL', `${from.dataDir} is not an etcd data directory: it has no member/snap/db`);
-  const before = await lookAt(disk, path);
-  await assertWhole(disk, from, before.applied);
+  const { confirm } = await inspectEtcdDirectory(io.disk, from);
   const { bumpRevision, dropAuth } = from;
   return restoreEtcdFile(config, io, {
-    path,
+    path: databaseOf(from.dataDir),
     skipHashCheck: true,
     bumpRevision,
     dropAuth,
-    confirm: async () => {
-      const { digest } = await lookAt(disk, path);
-      if (!digest.equals(before.digest))
-        throw new StoreError('INTERNAL', `${path} was changed while it was read: stop etcd, then import again`);
-    },
+    confirm,
   });
 }
 
-/** Returns the database's SHA-256 and its last applied index. */
-async function lookAt(disk: Disk, path: string): Promise<{ readonly digest: Buffer; readonly applied: number }> {
+/** Checks that a database has all changes of its log. Errors: as for `importEtcdDirectory`. */
+export async function inspectEtcdDirectory(disk: Disk, from: EtcdDirectory): Promise<InspectedDirectory> {
+  const path = databaseOf(from.dataDir);
+  if (!(await disk.exists(path)))
+    throw new StoreError('INTERNAL', `${from.dataDir} is not an etcd data directory: it has no member/snap/db`);
+  const before = await lookAt(disk, path);
+  const confirm = async (): Promise<void> => {
+    const { digest } = await lookAt(disk, path);
+    if (!digest.equals(before.digest))
+      throw new StoreError('INTERNAL', `${path} was changed while it was read: stop etcd, then import again`);
+  };
+  return { ...before, laterEntries: await countLaterEntries(disk, from, before.applied), confirm };
+}
+
+async function lookAt(disk: Disk, path: string): Promise<Database> {
   const file = await disk.open(path, 'read');
   try {
     await assertEtcdFile(file);
@@ -58,7 +82,8 @@ async function lookAt(disk: Disk, path: string): Promise<{ readonly digest: Buff
     const reader = await BoltReader.open(file, await file.size(), { audit: false });
     const meta = await reader.allRows('meta');
     const row = meta.find(({ key }) => Buffer.from(key).toString('latin1') === ETCD_META.consistentIndex);
-    return { digest, applied: row === undefined ? 0 : Number(Buffer.from(row.value).readBigUInt64BE()) };
+    const members = reader.bucketNames.includes('members') ? (await reader.allRows('members')).length : 0;
+    return { digest, members, applied: row === undefined ? 0 : Number(Buffer.from(row.value).readBigUInt64BE()) };
   } catch (error) {
     throw error instanceof EtcdFileError ? error.in(path) : error;
   } finally {
@@ -66,8 +91,9 @@ async function lookAt(disk: Disk, path: string): Promise<{ readonly digest: Buff
   }
 }
 
-async function assertWhole(disk: Disk, { dataDir, walDir }: EtcdDirectory, applied: number): Promise<void> {
-  const log = walDir ?? join(dataDir, 'member', 'wal');
+/** Errors: INTERNAL if one of them is a change. */
+async function countLaterEntries(disk: Disk, { dataDir, walDir }: EtcdDirectory, applied: number): Promise<number> {
+  const log = walDir ?? join(dataDir, ETCD_FOLDER, 'wal');
   const way = 'Start etcd on it again and stop it with SIGTERM, or restore a file of etcdctl snapshot save';
   if (!(await disk.exists(log)))
     throw new StoreError('INTERNAL', `${log} does not exist: specify etcd's WAL directory with --from-wal-dir`);
@@ -76,7 +102,7 @@ async function assertWhole(disk: Disk, { dataDir, walDir }: EtcdDirectory, appli
     throw new StoreError('INTERNAL', `etcd did not stop cleanly: ${error.message}. Nothing was written. ${way}`);
   });
   const changes = behind.filter(({ isChange }) => isChange);
-  if (changes.length === 0) return;
+  if (changes.length === 0) return behind.length;
   throw new StoreError(
     'INTERNAL',
     `etcd did not stop cleanly: ${changes.length} changes are in its log and not in its database, and would be lost. Nothing was written. ${way}`,

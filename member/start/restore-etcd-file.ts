@@ -58,6 +58,8 @@ export interface RestoredRows<T> {
   /** Replaces the cluster token. It must identify the rows, because it stands in for the founding protocol. */
   readonly token: string;
   readonly neededBytes: number;
+  /** A name that the directory may already have. */
+  readonly beside?: string;
   /** Adds the rows to the new member's backend and syncs it. */
   readonly load: (backend: Backend) => Promise<T>;
   readonly confirm?: (() => Promise<void>) | undefined;
@@ -65,7 +67,7 @@ export interface RestoredRows<T> {
 
 /** Atomically founds a member whose store has the given rows. Errors: as for `restoreEtcdFile`, and those of `load`. */
 export async function restoreRows<T>(config: MemberConfig, io: MemberIo, rows: RestoredRows<T>): Promise<T> {
-  const lock = await takeEmpty(io, config, rows.neededBytes);
+  const lock = await takeEmpty(io, config, rows);
   try {
     return await restoreInside(io.disk, config.dataDir, async (dataDir) => {
       const own = { ...config, dataDir, initialClusterState: 'new', initialClusterToken: rows.token } as const;
@@ -111,14 +113,14 @@ export async function loadEtcdRows(reader: BoltReader, backend: Backend, options
 async function takeEmpty(
   io: MemberIo,
   config: MemberConfig,
-  neededBytes: number,
+  { neededBytes, beside }: RestoredRows<unknown>,
 ): Promise<{ release(): Promise<void> }> {
   const { disk, freeDiskBytes } = io;
   const { dataDir } = config;
-  await assertEmpty(disk, dataDir);
+  await assertEmpty(disk, dataDir, beside);
   const lock = await lockDirectories(disk, { dataDir });
   try {
-    await assertEmpty(disk, dataDir);
+    await assertEmpty(disk, dataDir, beside);
     const freeBytes = (await freeDiskBytes?.(dataDir)) ?? Number.POSITIVE_INFINITY;
     if (freeBytes < neededBytes)
       throw new DiskError(
@@ -133,14 +135,14 @@ async function takeEmpty(
   }
 }
 
-/** Reports whether a directory has no data but generated certificates and the leftovers of an interrupted restore. */
-export async function isRestorable(disk: Disk, dataDir: string): Promise<boolean> {
+/** Reports whether a directory has no data but generated certificates, an interrupted restore and `beside`. */
+export async function isRestorable(disk: Disk, dataDir: string, beside?: string): Promise<boolean> {
   if (!(await disk.exists(dataDir))) return true;
-  return (await listPossibleData(disk, dataDir)).every((name) => name === RESTORING || name === 'fixtures');
+  return (await listPossibleData(disk, dataDir)).every((name) => [RESTORING, 'fixtures', beside].includes(name));
 }
 
-async function assertEmpty(disk: Disk, dataDir: string): Promise<void> {
-  if (await isRestorable(disk, dataDir)) return;
+async function assertEmpty(disk: Disk, dataDir: string, beside: string | undefined): Promise<void> {
+  if (await isRestorable(disk, dataDir, beside)) return;
   throw new StoreError(
     'INTERNAL',
     `the data directory ${dataDir} is not empty: a restore needs an empty or new directory`,

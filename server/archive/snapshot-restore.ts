@@ -1,10 +1,7 @@
-import { join } from 'node:path';
-import { StoreError } from '../../base/store-error.ts';
 import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
-import { fileLockOwner } from '../../io/node/file-lock-owner.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { nodeNetwork } from '../../io/node/network.ts';
 import { nodeRandom } from '../../io/node/random.ts';
@@ -15,6 +12,7 @@ import { type RestoreOptions, restoreEtcdFile } from '../../member/start/restore
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { Imported } from '../../storage/etcd-file/import.ts';
+import { assertEtcdStopped } from './etcd-data.ts';
 
 /**
  * Creates a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError;
@@ -31,12 +29,7 @@ export function restoreSnapshot(
 /** Creates a member's data directory from that of a stopped etcd. Errors: as for restoreSnapshot. */
 export async function importSnapshot(settings: ImportSettings): Promise<Imported> {
   const { from, fromWalDir, bumpRevision, dropAuth } = settings;
-  const owner = await fileLockOwner(join(from, 'member', 'snap', 'db'));
-  if (owner !== undefined)
-    throw new StoreError(
-      'INTERNAL',
-      `${from} is in use by etcd (process ${owner}): stop it first. Nothing was written`,
-    );
+  await assertEtcdStopped(from);
   const walDir = fromWalDir === undefined ? {} : { walDir: fromWalDir };
   return importEtcdDirectory(restoreConfig(settings), restoreIo(), {
     dataDir: from,

@@ -21,7 +21,9 @@ import { type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
 import { unary } from '../../rpc/service.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { serveRequest } from '../../takeover/requests.ts';
+import { takeEtcdData } from '../archive/etcd-data.ts';
 import { openArchive } from '../archive/open.ts';
+import { restoreIo } from '../archive/snapshot-restore.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import { logReady, logStart } from './log.ts';
@@ -48,6 +50,7 @@ export async function runMember(
   const registry = new Registry();
   collectProcessMetrics(registry);
   const { dataDir } = options.config;
+  if (options.takeover === undefined) await takeEtcdData(options.config, { ...restoreIo(), ...io }, logger);
   await prepareDirectory(io.disk ?? nodeDisk, options.config);
   const peerTls = await openTls(options.peerTls, 'peer', { dataDir, logger });
   const clientTls = await openTls(options.clientTls, 'client', { dataDir, logger });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { cp, readdir } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { client, clientAt, KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { type RealEtcd, startRealEtcd } from '../kit/etcd.ts';
+import { layOutMembers, memberFlags, type RealEtcd, startRealEtcd, untilHealthy } from '../kit/etcd.ts';
 import { eventually, type Running, type RunResult, run, start } from '../kit/process.ts';
 import { authOf, guard, type Store } from './snapshot-auth.ts';
 
@@ -90,21 +90,54 @@ test('everything of an etcd that has stopped, users included', { timeout: 180_00
     /^keelson: .*origin\/m0 is in use by etcd \(process \d+\): stop it first\. Nothing was written\n$/,
   );
   assert.equal(inUse.code, 1);
-  await store.stop();
-
-  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-  const urls = ['--listen-client-urls', client, '--advertise-client-urls', client, '--listen-peer-urls', peer];
-  const started = await keelson('member', '--data-dir', from, ...urls.map(String));
-  assert.match(started.stderr, /keelson snapshot import --from \S+origin\/m0 --data-dir \S+origin\/m0\.keelson /);
+  const all = await layOutMembers(join(folder.path, 'origin'), 1);
+  const member = [process.execPath, KEELSON, 'member', ...all.flatMap((each) => memberFlags(each, all))];
+  const inContainer = await run('unshare', ['--pid', '--kill-child', '--mount-proc', ...member]);
+  assert.match(inContainer.stderr, /origin\/m0 is in use by etcd: stop it first/);
   assert.deepEqual(await readdir(from), ['member']);
+  await store.stop();
 
   const imported = await keelson('snapshot', 'import', '--from', from, '--data-dir', 'taken');
   assert.equal(imported.code, 0, imported.stderr);
-  const there = await startImported(join(folder.path, 'taken'));
-  const asRoot: Store = { ...there, ctl: (...args) => there.ctl('--user=root:secret', ...args) };
-  assert.deepEqual(await contentOf(asRoot), content);
-  assert.deepEqual(await authOf(asRoot), auth);
-  await there.stop();
+  const original = await readFile(join(from, 'member/snap/db'));
+  await mkdir(join(from, 'restoring/backend'), { recursive: true }); // An interrupted import leaves this.
+  for (const dataDir of [join(folder.path, 'taken'), from]) {
+    const there = await startImported(dataDir);
+    const asRoot: Store = { ...there, ctl: (...args) => there.ctl('--user=root:secret', ...args) };
+    assert.deepEqual(await contentOf(asRoot), content);
+    assert.deepEqual(await authOf(asRoot), auth);
+    await there.stop();
+  }
+  assert.ok(original.equals(await readFile(join(from, 'member/snap/db'))));
+});
+
+test('members start on a restored snapshot, but not after etcd has run on it', { timeout: 180_000 }, async () => {
+  const { store } = await etcd('saved');
+  await fill(store);
+  const content = await contentOf(store);
+  const file = join(folder.path, 'saved.db');
+  await store.ctl('snapshot', 'save', file);
+  await store.stop();
+  const startRestored = async (name: string, [program = '', ...args]: readonly string[]) => {
+    const all = await layOutMembers(join(folder.path, name), 2);
+    const flags = all.map((member) => memberFlags(member, all));
+    for (const own of flags)
+      await store.ctl('snapshot', 'restore', file, ...own.filter((flag) => /^--(name|data|initial)/.test(flag)));
+    const processes = flags.map((own) => start(program, [...args, ...own]));
+    running.push(...processes);
+    const url = all[0]?.clientUrl ?? '';
+    await untilHealthy(url, processes[0]);
+    return { flags, there: storeAt(url, () => Promise.all(processes.map((each) => each.stop()))) };
+  };
+  const restored = await startRestored('restored', [process.execPath, KEELSON, 'member']);
+  assert.deepEqual(await contentOf(restored.there), content);
+  await restored.there.stop();
+
+  const used = await startRestored('used', [client('ETCD')]);
+  await used.there.stop();
+  const refused = await keelson('member', ...(used.flags[0] ?? []));
+  assert.match(refused.stderr, /keelson snapshot import --from \S+used\/m0 --data-dir \S+used\/m0\.keelson /);
+  assert.deepEqual(await readdir(join(folder.path, 'used/m0')), ['member']);
 });
 
 test('etcd 3.4, whose database records less about its progress', { timeout: 120_000 }, async () => {

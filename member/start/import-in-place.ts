@@ -1,0 +1,54 @@
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { auditBoltFile, BoltReader } from '../../storage/etcd-file/bolt-reader.ts';
+import { type Imported, importRows } from '../../storage/etcd-file/import.ts';
+import type { MemberConfig } from '../config.ts';
+import type { MemberIo } from '../member-io.ts';
+import { databaseOf, ETCD_FOLDER, inspectEtcdDirectory } from './import-etcd-directory.ts';
+import { isRestorable, loadEtcdRows, restoreRows } from './restore-etcd-file.ts';
+
+const UNCHANGED = { bumpRevision: 0, dropAuth: false };
+
+/** Reports whether a member's data directory has etcd's data with its log, and none of Keelson's. Errors: DiskError. */
+export async function hasOnlyEtcdData({ dataDir, walDir }: MemberConfig, { disk }: MemberIo): Promise<boolean> {
+  if (walDir !== undefined || !(await disk.exists(join(dataDir, ETCD_FOLDER, 'wal')))) return false;
+  return isRestorable(disk, dataDir, ETCD_FOLDER);
+}
+
+/**
+ * Founds a member beside the data of a stopped etcd, which stays unchanged. Returns undefined if other members of etcd
+ * may have later writes. Errors: as for `importEtcdDirectory`.
+ */
+export async function importInPlace(config: MemberConfig, io: MemberIo): Promise<Imported | undefined> {
+  const { applied, laterEntries, members, confirm } = await inspectEtcdDirectory(io.disk, config);
+  const founders = config.initialCluster.length;
+  // A restore writes one entry for each member, and the first leader adds another.
+  const isJustRestored = applied === founders && laterEntries === 0;
+  if (!isJustRestored && !(founders === 1 && members === 1)) return undefined;
+  const file = await io.disk.open(databaseOf(config.dataDir), 'read');
+  try {
+    const sizeBytes = await file.size();
+    await auditBoltFile(file, sizeBytes);
+    const reader = await BoltReader.open(file, sizeBytes, { audit: false });
+    return await restoreRows(config, io, {
+      token: `${config.initialClusterToken}/${await digestOfRows(reader)}`,
+      neededBytes: sizeBytes,
+      beside: ETCD_FOLDER,
+      load: (backend) => loadEtcdRows(reader, backend, UNCHANGED),
+      confirm,
+    });
+  } finally {
+    await file.close();
+  }
+}
+
+/** The members' files may differ in their pages, although one snapshot was restored into all. */
+async function digestOfRows(reader: BoltReader): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const rows of importRows(reader, UNCHANGED))
+    for (const row of rows) {
+      const value = row.op === 'put' ? row.value : '';
+      hash.update(`${row.op} ${row.space} ${row.key.length} ${value.length} `).update(row.key).update(value);
+    }
+  return hash.digest('hex');
+}
