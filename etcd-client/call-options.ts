@@ -10,7 +10,10 @@ export interface CallOptions {
    * one stalled server delays a read by only this time instead of its whole deadline.
    */
   readonly attemptTimeoutMs?: number;
-  /** For a Range in key order whose caller continues while it has `more`: the store may end a large response early. */
+  /**
+   * For a Range in key order whose caller continues while it has `more`: the store may end a large response early, and
+   * answer other calls first.
+   */
   readonly isPage?: boolean;
   /** The caller's credentials. A server without authentication ignores them. */
   readonly credentials?: CallCredentials;

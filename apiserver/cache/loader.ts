@@ -1,3 +1,4 @@
+import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import { decodeKeyValue, type KeyValue, type RangeRequest } from '../../proto/gen/etcd.ts';
 import { expired, type GroupResource, internalError } from '../errors.ts';
 import { eachWithConversions } from '../scheme/remote-conversion.ts';
@@ -49,16 +50,18 @@ export class Loader implements SummarySource {
 
   async load(summaries: readonly Summary[], options: LoadOptions): Promise<readonly Entry[]> {
     if (!options.isScan) for (const summary of summaries) summary.requests++;
-    const reads = await Promise.all(summaries.map((summary) => this.#target?.find(summary) ?? this.#share(summary)));
+    const reads = await Promise.all(
+      summaries.map((summary) => this.#target?.find(summary) ?? this.#share(summary, options)),
+    );
     const entryOf = (read: Entry | Read): Entry =>
       read instanceof Entry ? read : (read.entry ??= this.#decode(read, options));
     return eachWithConversions(reads, entryOf, options.pacer);
   }
 
-  #share(summary: Summary): Promise<Read> {
+  #share(summary: Summary, { isScan }: LoadOptions): Promise<Read> {
     let reading = this.#reading.get(summary);
     if (reading === undefined) {
-      reading = this.#read(summary).finally(() => this.#reading.delete(summary));
+      reading = this.#read(summary, { ...CALL, isPage: isScan }).finally(() => this.#reading.delete(summary));
       this.#reading.set(summary, reading);
     }
     return reading;
@@ -68,21 +71,21 @@ export class Loader implements SummarySource {
    * The store may have compacted the cache's revision, so a current value is read without one, and without a quorum. If
    * that finds another value, the member lags, or the cache is about to learn when the value was replaced.
    */
-  async #read(summary: Summary): Promise<Read> {
+  async #read(summary: Summary, call: CallOptions): Promise<Read> {
     let current = 0;
     if (summary.lastRevision === undefined) {
-      const value = await this.#get(summary, { serializable: true });
+      const value = await this.#get(summary, { serializable: true }, call);
       if (value !== undefined) return { summary, value };
       current = (await this.#target?.catchUp()) ?? 0;
     }
-    const value = await this.#get(summary, { revision: summary.lastRevision ?? current });
+    const value = await this.#get(summary, { revision: summary.lastRevision ?? current }, call);
     if (value === undefined) throw expired(WATCH_EXPIRED);
     return { summary, value };
   }
 
-  async #get(summary: Summary, how: Partial<RangeRequest>): Promise<KeyValue | undefined> {
+  async #get(summary: Summary, how: Partial<RangeRequest>, call: CallOptions): Promise<KeyValue | undefined> {
     try {
-      const { kvs } = await this.#source.kv.range(rangeOf({ ...how, key: keyOfPlace(this.#source, summary) }), CALL);
+      const { kvs } = await this.#source.kv.range(rangeOf({ ...how, key: keyOfPlace(this.#source, summary) }), call);
       const value = kvs[0] && decodeKeyValue(kvs[0]);
       return value?.modRevision === summary.storedRevision ? value : undefined;
     } catch (error) {

@@ -67,6 +67,17 @@ test('responses are not encoded for a client that does not read', TIMEOUT, async
   for (const { count } of await Promise.all(reads)) assert.equal(count, 1);
 });
 
+test('a small read overtakes the pages of lists', TIMEOUT, async (t) => {
+  const { client, stop } = await startLinked();
+  t.after(stop);
+  await client.put({ ...EMPTY_PUT_REQUEST, key: 'a', value: new Uint8Array(LINK_LIMITS.batchBytes) });
+  const order: string[] = [];
+  const read = (key: string, isPage: boolean) =>
+    client.range({ ...EMPTY_RANGE_REQUEST, key, serializable: true }, { isPage }).then(() => order.push(key));
+  await Promise.all([read('a', true), read('a', true), read('a', true), read('health', false)]);
+  assert.deepEqual(order, ['health', 'a', 'a', 'a']);
+});
+
 test('a malformed frame ends the link, and not the member', TIMEOUT, async (t) => {
   const { client, local, socket, stop } = await startLinked();
   t.after(stop);

@@ -10,10 +10,17 @@ const ID_BYTES = 6;
 /** A payload, or a function that encodes it when the socket can take it. */
 type Payload = Uint8Array | (() => Uint8Array);
 
+interface Frame {
+  readonly type: number;
+  readonly id: number;
+  readonly payload: Payload;
+}
+
 /** Sends and receives frames on a socket: a type, a length, the ID of a call or stream, and a payload. */
 export class FrameSocket {
   readonly #socket: Duplex;
-  readonly #queue: { readonly type: number; readonly id: number; readonly payload: Payload }[] = [];
+  readonly #queue: Frame[] = [];
+  readonly #bulk: Frame[] = [];
   #isWriting = false;
   #uncollectedBytes = 0;
 
@@ -37,28 +44,26 @@ export class FrameSocket {
 
   /** Queues a frame. The frames of one turn of the event loop share a write. */
   send(type: number, id: number, payload: Payload = EMPTY_BYTES): void {
+    this.#enqueue(this.#queue, { type, id, payload });
+  }
+
+  /** Queues a frame that those of `send` may overtake, so that heartbeats and health checks do not wait for lists. */
+  sendBulk(type: number, id: number, payload: Payload): void {
+    this.#enqueue(this.#bulk, { type, id, payload });
+  }
+
+  #enqueue(queue: Frame[], frame: Frame): void {
     if (this.#socket.destroyed) return;
-    this.#queue.push({ type, id, payload });
+    queue.push(frame);
     if (!this.#isWriting) setImmediate(this.#flush);
     this.#isWriting = true;
   }
 
   readonly #flush = (): void => {
-    this.#isWriting = this.#queue.length > 0 && !this.#socket.destroyed;
+    this.#isWriting = this.#queue.length + this.#bulk.length > 0 && !this.#socket.destroyed;
     if (!this.#isWriting) return;
     const pieces: Uint8Array[] = [];
-    let sizeBytes = 0;
-    for (const { type, id, payload } of this.#queue) {
-      const bytes = typeof payload === 'function' ? payload() : payload;
-      const head = Buffer.allocUnsafe(PREFIX_BYTES + ID_BYTES);
-      head[0] = type;
-      head.writeUInt32BE(ID_BYTES + bytes.length, 1);
-      head.writeUIntBE(id, PREFIX_BYTES, ID_BYTES);
-      pieces.push(head, bytes);
-      sizeBytes += head.length + bytes.length;
-      if (sizeBytes >= LINK_LIMITS.batchBytes) break;
-    }
-    this.#queue.splice(0, pieces.length / 2);
+    const sizeBytes = takeBatch(this.#queue, pieces) + takeBatch(this.#bulk, pieces);
     this.#socket.write(Buffer.concat(pieces, sizeBytes), this.#flush);
     this.#countTraffic(sizeBytes);
   };
@@ -70,4 +75,23 @@ export class FrameSocket {
     this.#uncollectedBytes = 0;
     collectBuffers();
   }
+}
+
+/** Moves one batch from a queue to `pieces`, and returns its size. */
+function takeBatch(queue: Frame[], pieces: Uint8Array[]): number {
+  let sizeBytes = 0;
+  let count = 0;
+  for (const { type, id, payload } of queue) {
+    const bytes = typeof payload === 'function' ? payload() : payload;
+    const head = Buffer.allocUnsafe(PREFIX_BYTES + ID_BYTES);
+    head[0] = type;
+    head.writeUInt32BE(ID_BYTES + bytes.length, 1);
+    head.writeUIntBE(id, PREFIX_BYTES, ID_BYTES);
+    pieces.push(head, bytes);
+    count++;
+    sizeBytes += head.length + bytes.length;
+    if (sizeBytes >= LINK_LIMITS.batchBytes) break;
+  }
+  queue.splice(0, count);
+  return sizeBytes;
 }

@@ -1,6 +1,6 @@
 /** The limits of the link between a master's API server and its member. */
 export const LINK_LIMITS = {
-  /** Frames are encoded and written in batches of about this size, one batch at a time. */
+  /** Frames are encoded and written in batches of about this size. A write has one of pages, and one of others. */
   batchBytes: 1024 * 1024,
   /** A page of a Range ends with the value that reaches this size. */
   pageBytes: 4 * 1024 * 1024,

@@ -31,7 +31,10 @@ export function serveStore(kv: KvClient, socket: Duplex): void {
     const call = CALL_BY_TYPE.get(type);
     if (call !== undefined) {
       const signal = new Cancellation();
-      const answered = call.serve(kv, payload, { signal }).then((encode) => frames.send(FRAME.response, id, encode));
+      const answered = call.serve(kv, payload, { signal }).then((encode) => {
+        if (call === CALLS.page) frames.sendBulk(FRAME.response, id, encode);
+        else frames.send(FRAME.response, id, encode);
+      });
       run(id, signal, answered);
     } else if (type === FRAME.watch) {
       const watch = new ServedWatch(kv.watch({ requireLeader: payload[0] === 1 }));
