@@ -2,7 +2,7 @@ import type { CancelSignal } from '../base/cancel.ts';
 import type { Clock } from './interfaces.ts';
 
 /** Resolves after `delayMs`, or as soon as `signal` aborts. */
-export function sleep(clock: Clock, delayMs: number, signal?: CancelSignal): Promise<void> {
+export function sleep(clock: Pick<Clock, 'after'>, delayMs: number, signal?: CancelSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) {
       resolve();

@@ -6,7 +6,7 @@ import {
 } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { createGunzip } from 'node:zlib';
-import { Cancellation } from '../../base/cancel.ts';
+import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { type Received, type ReceiveOptions, readBody, receiveResponse } from '../../net/http-response.ts';
 import { RESPONSE_LIMITS } from '../../net/limits.ts';
 import { hostOf, portOf, proxyFor, proxyHeaders } from '../../net/proxy.ts';
@@ -80,7 +80,7 @@ export interface Call extends RequestHead {
   readonly body?: Buffer | string;
   readonly timeoutMs: number;
   readonly maxAnswerBytes: number;
-  readonly signal?: AbortSignal;
+  readonly signal?: CancelSignal | undefined;
 }
 
 /** The response to a call, with any status. */

@@ -1,8 +1,17 @@
-import { setTimeout as pause } from 'node:timers/promises';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import { basicCredentials } from '../../net/proxy.ts';
 import { retryAfterSeconds } from './answer-status.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
 import { type Answer, type Call, CallFailure, call, type Peer } from './outbound.ts';
+
+/** Real time, as for the calls themselves. A pause does not keep the process alive. */
+const BACKGROUND: Pick<Clock, 'after'> = {
+  after(delayMs, run) {
+    const timer = setTimeout(run, delayMs).unref();
+    return () => clearTimeout(timer);
+  },
+};
 
 /** A webhook, and how to connect to it. */
 export interface PostTarget extends Peer {
@@ -41,7 +50,7 @@ export async function postJson(
     const seconds = answer.status === 429 || answer.status >= 500 ? retryAfterSeconds(answer) : undefined;
     if (seconds === undefined || repeats === OUTBOUND_LIMITS.repeats || seconds * 1_000 >= leftMs()) return answer;
     // After a cancellation, the next call reports it.
-    await pause(seconds * 1_000, undefined, { signal: options.signal, ref: false }).catch(() => undefined);
+    await sleep(BACKGROUND, seconds * 1_000, options.signal);
   }
 }
 

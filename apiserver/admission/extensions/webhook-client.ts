@@ -1,3 +1,4 @@
+import type { CancelSignal } from '../../../base/cancel.ts';
 import type { WebhookClientConfig } from '../../api/admissionregistration/webhook-client-config.ts';
 import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import { FORK_TEXT, isUrlOfSource } from '../../api/simulation.ts';
@@ -34,10 +35,11 @@ export async function callWebhook(
     readonly timeoutMs: number;
     readonly objects: ClusterObjects;
     readonly credentials?: WebhookCredentials | undefined;
+    readonly signal?: CancelSignal;
   },
 ): Promise<JsonObject> {
   const { url: written, service, caBundle } = config;
-  const { timeoutMs, objects, credentials } = options;
+  const { timeoutMs, objects, credentials, signal } = options;
   const port = service?.port ?? 443;
   const shownOrigin = service && `https://${service.name}.${service.namespace}.svc:${port}`;
   const base = shownOrigin ?? written ?? '';
@@ -61,6 +63,7 @@ export async function callWebhook(
     { ...identity, ...identity?.renewed?.(), url, shownOrigin, address, ca, isInsecure },
     review,
     timeoutMs,
+    signal,
   ).catch((error: unknown) => {
     if (service !== undefined) objects.onCallFailure?.({ ...service, port });
     throw error;
@@ -68,10 +71,15 @@ export async function callWebhook(
 }
 
 /** Posts a review and returns the parsed response. Errors: WebhookFailure. */
-export async function postReview(target: PostTarget, review: JsonObject, timeoutMs: number): Promise<JsonObject> {
+export async function postReview(
+  target: PostTarget,
+  review: JsonObject,
+  timeoutMs: number,
+  signal?: CancelSignal,
+): Promise<JsonObject> {
   const headers = { 'user-agent': 'kube-apiserver-admission' };
   try {
-    const answer = await postJson(target, writeJson(review), { timeoutMs, headers });
+    const answer = await postJson(target, writeJson(review), { timeoutMs, headers, signal });
     const { status, body } = answer;
     if (!isSuccess(status)) throw new WebhookFailure(failureMessage(answer), { mayPass: isTemporary(answer) });
     if (body === '')

@@ -137,7 +137,7 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   const startedMs = timers.nowMs();
   let isRejected = false;
   try {
-    const call = callWebhook(clientConfig, review, { timeoutMs, objects, credentials });
+    const call = callWebhook(clientConfig, review, { timeoutMs, objects, credentials, signal: request.context.signal });
     services.clock.holdFor?.(call);
     const answer = await call.catch((error: unknown) => {
       throw error instanceof WebhookFailure ? new WebhookFailure(`failed to call webhook: ${error.message}`) : error;
@@ -151,8 +151,8 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   } catch (error) {
     isRejected = !(error instanceof WebhookFailure) || webhook.failurePolicy !== 'Ignore';
     if (!(error instanceof WebhookFailure)) throw error;
-    // A client must not be able to make a webhook fail open by giving it too little time.
-    if (msLeft(request, services) <= TIMER_SLACK_MS) throw requestTimedOut();
+    // A client must not be able to make a webhook fail open by giving it too little time, or by leaving.
+    if (request.context.signal.aborted || msLeft(request, services) <= TIMER_SLACK_MS) throw requestTimedOut();
     if (webhook.failurePolicy !== 'Ignore')
       throw internalError(`failed calling webhook ${JSON.stringify(name)}: ${error.message}`);
     noteFailedOpen(request, webhook, invocation);

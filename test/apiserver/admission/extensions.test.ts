@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { createServer, type Server } from 'node:https';
+import { once } from 'node:events';
+import { createServer, type Server, request as sendRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import type { Json, JsonObject } from '../../../apiserver/scheme/json.ts';
@@ -176,6 +177,17 @@ describe('webhooks and policies', () => {
       );
       assert.equal(open.code, 201);
     });
+
+  it('a client that leaves cancels the call, which does not fail open', { timeout: 25_000 }, () =>
+    withHook('Validating', { path: '/silent', timeoutSeconds: 30, failurePolicy: 'Ignore' }, async () => {
+      const headers = { 'content-type': 'application/json' };
+      const client = sendRequest(api.url + MAPS, { ...api.tls, method: 'POST', headers }).on('error', () => undefined);
+      client.end(JSON.stringify(map('left')));
+      const [, response] = await once(hooks, 'request');
+      client.destroy();
+      await once(response, 'close');
+    }).then(async () => assert.equal((await api.send('GET', `${MAPS}/left`)).code, 404)),
+  );
 
   it('selectors and conditions decide which requests a webhook sees', async () => {
     const objectSelector = { matchLabels: { watched: 'yes' } };
