@@ -242,7 +242,7 @@ export class Leadership {
     const text = String(error);
     if (text === this.#reported) return;
     this.#reported = text;
-    this.#onError('leadership of the controllers', error);
+    this.#onError("a call in the controllers' election failed", error);
   }
 
   async #renew(): Promise<void> {

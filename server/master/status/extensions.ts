@@ -18,8 +18,8 @@ import type { BlockingWebhook, Observation, UnavailableApi } from './observation
 import { type Problem, problemOf } from './problems.ts';
 
 /** The errors that an API server would get too. Others may only mean that the webhook wants its client certificate. */
-const FATAL =
-  /^E(?:CONNREFUSED|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)$|^(?:ERR_TLS_)?CERT_|SELF_SIGNED|^UNABLE_TO_/;
+const FATAL = /^E(?:CONNREFUSED|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)$|^(?:ERR_TLS_)?CERT_/;
+const UNTRUSTED = /SELF_SIGNED|^UNABLE_TO_/;
 
 interface Context {
   readonly read: Read;
@@ -102,7 +102,10 @@ function objectsOf(service: ServiceName, read: Read): ClusterObjects {
 const probe = (origin: string, trust: Trust, { host, timeoutMs }: Context): Promise<string | undefined> =>
   host.send(trust, { method: 'HEAD', url: `${origin}/`, timeoutMs }).then(
     () => undefined,
-    ({ code, message }: NoResponse) => (FATAL.test(code) ? abridge(message) : undefined),
+    ({ code, message }: NoResponse) => {
+      if (UNTRUSTED.test(code)) return 'its certificate does not chain to its caBundle';
+      return FATAL.test(code) ? abridge(message) : undefined;
+    },
   );
 
 /** Returns the aggregated APIs that the API servers cannot use. Errors: those of `read`. */
