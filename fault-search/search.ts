@@ -255,7 +255,7 @@ function describeRun(
   planned: readonly Fault[],
   state: string = `${RESULT_WORDS[result] ?? result} (${seconds(durationMs)})`,
 ): string {
-  const shown = faults.at(-1) ?? planned[0];
+  const shown = (result === 'passed' ? faults[0] : faults.at(-1)) ?? planned[0];
   const more = faults.length > 1 ? ` (and ${faults.length - 1} more)` : '';
   return `${state}; ${shown && describeFault(shown)}${more}${text && `\n  ${text}`}`;
 }

@@ -90,7 +90,7 @@ export function informer(path, { onChange, onVanished = onChange, onExpired = ()
 export function elect(name, onElected) {
   const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
   const identity = randomUUID();
-  const leaseDurationSeconds = 3;
+  const leaseDurationSeconds = 10;
   let heldUntil = 0;
   let seen = { version: undefined, at: 0 };
 
@@ -113,7 +113,7 @@ export function elect(name, onElected) {
   (async () => {
     for (;;) {
       await acquireOrRenew().catch((error) => console.error(error.message));
-      await sleep(300);
+      await sleep(1000);
     }
   })();
   return () => performance.now() < heldUntil;

@@ -38,7 +38,10 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
 
   it('works as the tutorial shows', async () => {
     const steps = stepsOf(await readFile('docs/testing/chaos-tutorial.md', 'utf8'), 'chaos');
-    const script = steps.map(({ command }) => `${command}\necho "@@ $?"`).join('\n');
+    // The first run finds the bug, and others would only fill its wait.
+    const script = steps
+      .map(({ command }) => `${command.replace('chaos run', 'chaos run --runs 1')}\necho "@@ $?"`)
+      .join('\n');
     const { stdout } = await run('bash', ['-c', `exec 2>&1\n${script}`], { cwd: folder, env, timeoutMs });
     const answers = stdout.split(/@@ (\d+)\n/);
     assert.deepEqual(
@@ -83,7 +86,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
       '--ignore=Kye',
       '--ignore=namespaces',
     ];
-    const { code, stdout, stderr } = await chaos(...ETCD_TEST, ...mistakes, '--', process.execPath, WORKER);
+    const { code, stdout, stderr } = await chaos(...ETCD_TEST, ...mistakes, '--runs=2', '--', process.execPath, WORKER);
     assert.equal(code, 1, stderr);
     assert.deepEqual(stderr.match(/(?<=^note: )--.*?(?= has no effect| matches nothing)/gm), [
       "--accept 'differs: Key /total'",
