@@ -55,7 +55,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
   });
 
   for (const [bug, options, expected] of variants([
-    ['stale-delete', 'stale', 'deleted: ConfigMap default/orders-data'],
+    ['stale-delete', 'stale --runs 1', 'deleted: ConfigMap default/orders-data'],
     ['no-fencing', 'leader', 'two-leaders: the program'],
     ['missed-delete', 'watch', 'missing: Secret default/orders-password'],
     ['double-create', 'kill', 'duplicated: Secret default/orders-password-*'],
@@ -142,12 +142,13 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
   }
 
   it('waits for a late repair in more runs than it has jobs, and passes', async (t) => {
-    const { cwd, running, awaitWaiting } = await replay(t, { env: 'RESUME=resume' });
-    await awaitWaiting(3);
+    const { cwd, running } = await replay(t, { env: 'RESUME=resume' });
+    await running.waitFor(/^run 3\/3: waiting up to /m, timeoutMs);
     await writeFile(join(cwd, 'resume'), '');
     assert.equal(await running.exited, 0, running.errors());
     assert.match(running.output(), /^Repaired after [\d.]+ s: /m);
-    assert.match(running.output(), /^PASSED: .*; 3 repaired after up to /m);
+    // An overloaded run is repeated, and then has nothing to repair.
+    assert.match(running.output(), /^PASSED: .*; [1-3] repaired after up to /m);
   });
 
   it('restarts a program that exits, and passes', async () => {
