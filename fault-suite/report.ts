@@ -40,7 +40,7 @@ const HINTS: Readonly<Record<FaultKind, string>> = {
   'lost-response': 'The write was applied, but got a 504. The next reconcile must find its result and finish the work.',
   conflict: 'Another client wrote first. Return the error, and make the steps before it repeatable.',
   'late-watch': "The cache did not show this write for a moment. Use fixed names and the object's resourceVersion.",
-  'broken-watch': 'Events were lost, and the informer listed again. Act on the current state, not on single events.',
+  'broken-watch': 'Events were lost. Watch each kind that you read, and act on its state, not on single events.',
 };
 
 /** Writes the logs and replay files, and returns what the command prints. */
