@@ -3,11 +3,13 @@
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { zipSync } from 'fflate';
 import { root } from './common.mjs';
-import { zip } from './zip.mjs';
 
 const PROJECT = join(root, 'clients', 'python');
 const PACKAGE = 'pytest_keelson';
+/** A fixed local time, so that a build is reproducible. */
+const MODIFIED = new Date(2000, 0, 1);
 
 /** Writes the wheel into `output`, and returns its name. @param {string} output */
 export function writeWheel(output) {
@@ -29,7 +31,7 @@ export function writeWheel(output) {
   );
   files.set(`${info}/RECORD`, lines([...record, `${info}/RECORD,,`]));
   const name = `${release}-py3-none-any.whl`;
-  writeFileSync(join(output, name), zip(files));
+  writeFileSync(join(output, name), zipSync(Object.fromEntries(files), { mtime: MODIFIED }));
   return name;
 }
 
