@@ -4,7 +4,7 @@ import type { Finding } from './finding.ts';
 import { investigate } from './investigate.ts';
 import { SUITE_LIMITS } from './limits.ts';
 import { counter, planFaults } from './plan.ts';
-import { type Run, resultOf, type Suite, type Test, type TestResult } from './suite.ts';
+import { type Run, resultOf, SUITE_END, type Suite, type Test, type TestResult } from './suite.ts';
 
 /** A fault is `absent` if its write, which depends on timing, did not occur again. */
 export type FaultState = 'pending' | 'tried' | 'absent' | 'abandoned';
@@ -22,8 +22,8 @@ export class SuiteSearch {
   readonly tests: readonly Test[];
   readonly states: Map<Fault, FaultState>;
   readonly findings: Finding[] = [];
-  /** The output of a run that failed although none of its tests did. */
-  strayFailure: readonly string[] | undefined;
+  /** The output of a baseline that failed although none of its tests did. */
+  readonly strayFailure: readonly string[] | undefined;
   readonly #progress: (line: string) => void;
   /** The names of the tests that pass only after those before them. */
   readonly #dependent = new Set<string>();
@@ -60,8 +60,8 @@ export class SuiteSearch {
     const run = await this.suite.run({ tests, faults, onCutShort: (part) => this.#record(part, tests) });
     const suspect = this.#record(run, tests);
     if (suspect !== undefined) return this.#examine(suspect);
-    if (!run.isSuccess && this.baseline.isSuccess) this.strayFailure ??= run.log;
     this.#dropUnreached(run, faults);
+    if (!run.isSuccess && this.baseline.isSuccess) await this.#examineEnd(run, tests);
   }
 
   /** Kinds take turns, so that a short search tries each. In one run they would hide each other's effects. */
@@ -113,6 +113,24 @@ export class SuiteSearch {
     this.findings.pop();
     if (isDependent) this.#dependent.add(suspect.test.name);
     else this.#conclude(finding);
+  }
+
+  /** Investigates a run that failed after its tests had passed. That takes whole runs, so it is done only once. */
+  async #examineEnd({ fired, log }: Run, scope: readonly Test[]): Promise<void> {
+    const test = SUITE_END;
+    if (this.findings.some((finding) => finding.test === test)) return;
+    const suspect: Finding = {
+      suite: this.suite.name,
+      test,
+      scope,
+      faults: fired,
+      cause: 'undecided',
+      message: [],
+      log,
+    };
+    this.findings.push(suspect);
+    this.#progress('repeating a run that failed after its tests, with fewer faults and without');
+    this.findings.splice(-1, 1, await investigate(this.suite, suspect));
   }
 
   #suspectOf({ fired, log }: Run, { test, message }: TestResult): Finding {

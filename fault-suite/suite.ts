@@ -1,4 +1,5 @@
 import type { Fault, SeenWrite } from './fault.ts';
+import { SUITE_LIMITS } from './limits.ts';
 
 /** A Go test, a subtest or a Ginkgo spec. */
 export interface Test {
@@ -50,5 +51,11 @@ export interface Suite {
   run(request: RunRequest): Promise<Run>;
 }
 
-export const resultOf = ({ results }: Run, { name }: Test): TestResult | undefined =>
-  results.find(({ test }) => test.name === name);
+/** Stands for the checks that follow the tests, in AfterSuite or TestMain. It passes if the whole run does. */
+export const SUITE_END: Test = { name: '(the end of the suite)', goTest: '', group: '' };
+
+/** Returns undefined if the test did not run. */
+export function resultOf({ results, isSuccess, log }: Run, { name }: Test): TestResult | undefined {
+  if (name !== SUITE_END.name) return results.find(({ test }) => test.name === name);
+  return { test: SUITE_END, hasPassed: isSuccess, message: log.slice(-SUITE_LIMITS.messageLines) };
+}

@@ -29,6 +29,11 @@ func init() {
 		fmt.Printf("\x16=== SPEC %s\n", names)
 	})
 	ginkgo.ReportAfterEach(func(report ginkgo.SpecReport) {
+		// A further attempt gets no faults, so only the first counts.
+		if !report.Failed() && len(report.AdditionalFailures) > 0 {
+			report.State = report.AdditionalFailures[0].State
+			report.Failure = report.AdditionalFailures[0].Failure
+		}
 		if report.Failed() {
 			reason := fmt.Sprintf("%s: %s %s", report.FailureLocation(), report.FailureMessage(), report.Failure.ForwardedPanic)
 			for _, line := range strings.Split(reason, "\n") {

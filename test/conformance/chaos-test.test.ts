@@ -52,7 +52,7 @@ describe('keelson chaos test', async () => {
     const args = [...chaosTest, '--replay', file, '--', 'env', 'DROPS_ERRORS=1', binary];
     const { code, stdout, stderr } = await run(process.execPath, args, options);
     assert.equal(code, 1, stdout + stderr);
-    assert.match(stdout, /\| suite_test.go:\d+: secrets "parent-\w+" not found/);
+    assert.match(stdout, /\| suite_test.go:\d+: .*attempt 1:\n +\| secrets "parent-\w+" not found/);
     assert.match(stdout, /^FAILED: 1 failure; 5 of 5 faults tried/m);
     const log = await readFile(join(folder, 'test-replay-1.log'), 'utf8');
     for (const line of [/got 504/, /got 409/, /got 500/, /--- PASS: TestPlain \(/]) assert.match(log, line);

@@ -107,6 +107,21 @@ describe('the search in a suite', () => {
       }
   });
 
+  it('finds and replays the fault that fails a check after all tests', async () => {
+    const passing = model(() => false);
+    const run: Suite['run'] = async (request) => {
+      const result = await passing.run(request);
+      const leaks = request.controlDelayMs === undefined && result.fired.map(nameOf).includes('conflict@b2');
+      return { ...result, isSuccess: !leaks };
+    };
+    const work = searchOf({ ...passing, run });
+    const expected = 'failed, (the end of the suite) fault conflict@b2';
+    assert.equal(await verdictOf(work), expected);
+    const [finding = assert.fail()] = work.evidence().findings;
+    assert.equal(await verdictOf(replay([{ ...passing, run }], finding)), expected);
+    assert.equal(await verdictOf(replay([passing], finding)), 'passed');
+  });
+
   it('neither passes nor blames a fault if the machine is busy for some runs', async () => {
     const span = fc.integer({ min: 1, max: 9 });
     await fc.assert(

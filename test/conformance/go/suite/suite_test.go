@@ -112,7 +112,7 @@ func TestCallsReconcile(t *testing.T) {
 
 func TestSpecs(t *testing.T) { ginkgo.RunSpecs(t, "Suite") }
 
-var _ = ginkgo.It("creates a Secret (once)", func(ctx context.Context) {
+var _ = ginkgo.It("creates a Secret (once)", ginkgo.FlakeAttempts(2), func(ctx context.Context) {
 	if err := provision(ctx); err != nil {
 		ginkgo.Fail(err.Error())
 	}
