@@ -37,7 +37,7 @@ export function parseManifests(text: string, file?: string): readonly object[] {
     if (value === null) return [];
     if (typeof value === 'string' && file === undefined)
       throw new TypeError(
-        "apply takes YAML text or objects, not a path: read the file, or name it in startCluster's manifests",
+        "apply takes YAML text or objects, not a path: read the file, use ApplyFiles (Go) or apply_files (Python), or name it in startCluster's manifests",
       );
     if (typeof value !== 'object') throw new TypeError(`${from}: a manifest must be an object, not ${typeof value}`);
     return [value];

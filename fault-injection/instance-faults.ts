@@ -131,10 +131,12 @@ export class InstanceFaults {
   /** Resolves when every running member has caught up and every API server is ready. Errors: a timeout. */
   async untilServing(): Promise<void> {
     await this.#last;
+    const stopped = this.#all.filter((i) => this.#is('down', i) || this.#is('frozen', i)).length;
+    const cause = 2 * stopped >= this.#all.length ? 'too many members are killed or frozen for a quorum, so ' : '';
     for (const [i, instance] of this.#plane.instances.entries()) {
       if (this.#is('down', i) || this.#is('frozen', i)) continue;
       await instance.ready();
-      await this.#until(`${instance.name} does not serve`, INJECT_LIMITS.servingMs, async () => {
+      await this.#until(`${cause}${instance.name} does not serve`, INJECT_LIMITS.servingMs, async () => {
         return (await this.#storeOf(i)?.range({ ...EMPTY_RANGE_REQUEST, key: '\0', countOnly: true }, CALL)) ?? true;
       });
     }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from ._control import Control, from_wire, to_wire
@@ -83,9 +84,10 @@ class InjectedFault:
         """The number of requests that the fault has hit so far, or 1 for a fault of the control plane."""
         return int(self._control.call("faults.get", id=self.id)["fired"])
 
-    def wait(self, timeout: float = 30) -> None:
+    def wait(self, timeout: float | timedelta = 30) -> None:
         """Wait until the fault has fired. Raise KeelsonError after ``timeout`` seconds, which may be up to 300."""
-        self._control.call("faults.wait", id=self.id, timeout_ms=round(timeout * 1000))
+        seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
+        self._control.call("faults.wait", id=self.id, timeout_ms=round(seconds * 1000))
 
     def heal(self) -> None:
         """End the fault, without waiting for restarted members. Further calls do nothing."""
