@@ -11,8 +11,10 @@ export class MutableTree {
   readonly #root = mkdtempSync(join(tmpdir(), 'keelson-mutations-'));
 
   constructor(compiled: string) {
+    // Other programs write their code caches meanwhile.
+    const options = { recursive: true, filter: (path: string) => path !== join(compiled, 'bundle', 'caches') };
     for (const module of readdirSync(compiled))
-      if (!OMITTED.includes(module)) cpSync(join(compiled, module), join(this.#root, module), { recursive: true });
+      if (!OMITTED.includes(module)) cpSync(join(compiled, module), join(this.#root, module), options);
     writeFileSync(join(this.#root, 'package.json'), '{"type":"module"}\n');
     symlinkSync(join(process.cwd(), 'node_modules'), join(this.#root, 'node_modules'));
   }

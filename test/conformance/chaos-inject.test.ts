@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
@@ -167,7 +167,8 @@ test('a full disk rejects writes, and the cluster stops with an instance frozen'
 test('the example in the manual runs', OPTIONS, async (t) => {
   const [, text = ''] = /^```js test\n(.*?)^```$/ms.exec(await readFile('docs/testing/faults.md', 'utf8')) ?? [];
   // It imports the package by its name, which a file inside the package may do.
-  const file = join('dist', `faults-example-${process.pid}.mjs`);
+  await mkdir('.build', { recursive: true });
+  const file = join('.build', `faults-example-${process.pid}.mjs`);
   await writeFile(file, text);
   t.after(() => rm(file));
   const { code, stdout } = await run('env', ['-u', 'NODE_TEST_CONTEXT', process.execPath, file], {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -13,7 +13,8 @@ const run = promisify(execFile);
 test(`the examples of ${PAGE} run`, { timeout: 120_000 }, async (t) => {
   const examples = [...(await readFile(PAGE, 'utf8')).matchAll(/^```js test\n(.*?)^```$/gms)];
   assert.ok(examples.length > 0);
-  const folder = await mkdtemp(join('dist', 'examples-'));
+  await mkdir('.build', { recursive: true });
+  const folder = await mkdtemp(join('.build', 'examples-'));
   t.after(() => rm(folder, { recursive: true }));
   for (const [i, [, text = '']] of examples.entries()) {
     const file = join(folder, `example-${i}.mjs`);
