@@ -76,7 +76,7 @@ const OWN_PROCESS =
   /\/(?:after-collection|after-compaction|collect-buffers|process-metrics|server-sources|slab-pool|start-cluster|store-link|unread)$/;
 const MAX_GROUP_FILES = 30;
 
-/** @typedef {'low' | 'normal' | 'high' | 'highest' | 'exclusive'} Priority */
+/** @typedef {'low' | 'normal' | 'high' | 'machines' | 'exclusive'} Priority */
 /** One process. @typedef {{ name: string, files: string[], priority: Priority }} Job */
 
 /** Reports whether a file needs more than Node and the checkout. @param {string} file */
@@ -106,7 +106,7 @@ export function planJobs(files, { isolate = false, release = false } = {}) {
   /** @param {string} file @returns {Priority} */
   const priorityOf = (file) => {
     if (TIMED.includes(file) && release) return 'exclusive';
-    if (MACHINES.test(file)) return 'highest';
+    if (MACHINES.test(file)) return 'machines';
     if (TIMED.includes(file)) return 'high';
     return SIMULATED.test(file) ? 'low' : 'normal';
   };

@@ -8,8 +8,8 @@ const SAMPLE_MS = 1000;
 const IDLE_CORES = 0.4;
 /** Limits how much the jobs slow each other when all stop waiting at once. */
 const MAX_JOBS_PER_CORE = 2;
-/** A job with the highest priority counts as two jobs, and shares these cores with no other of its kind. */
-const CORES_PER_HIGHEST = 2;
+/** A job with machines counts as two jobs, and shares these cores with no other of its kind. */
+const CORES_FOR_MACHINES = 2;
 const BYTES_PER_JOB = 2 * 2 ** 30;
 const UNKNOWN_COST = { seconds: 30, cpuSeconds: 24 };
 
@@ -57,13 +57,13 @@ export async function runQueue(jobs, { costs, run, signal }) {
 export function nextJob(waiting, running, { cores, maxJobs, idleCores }) {
   if (running.some(({ priority }) => priority === 'exclusive')) return undefined;
   const foreground = running.filter(({ priority }) => priority !== 'low');
-  const highest = running.filter(({ priority }) => priority === 'highest').length;
-  const allowsHighest = highest < Math.max(1, Math.floor(cores / CORES_PER_HIGHEST));
+  const withMachines = running.filter(({ priority }) => priority === 'machines').length;
+  const allowsMachines = withMachines < Math.max(1, Math.floor(cores / CORES_FOR_MACHINES));
   const candidates = waiting.filter(
-    ({ priority }) => priority === 'normal' || priority === 'high' || (priority === 'highest' && allowsHighest),
+    ({ priority }) => priority === 'normal' || priority === 'high' || (priority === 'machines' && allowsMachines),
   );
   const [next] = candidates;
-  if (next !== undefined && foreground.length + highest < maxJobs) {
+  if (next !== undefined && foreground.length + withMachines < maxJobs) {
     const load = foreground.reduce((sum, job) => sum + job.load, next.load);
     if (foreground.length < cores || load <= cores) return next;
     // The others may stop waiting at any time, so the shortest job fills the gap.
