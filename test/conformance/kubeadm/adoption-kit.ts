@@ -16,7 +16,8 @@ export const workloadOf = (kind: string, name: string): string => `---
 /** Starts `keelson ARGS`, and waits until the master is ready. */
 export async function startKeelson(master: KubeadmMaster, args: string): Promise<Running> {
   const server = master.start(`keelson ${args}`);
-  await server.waitFor(/The master \S+ is ready/, WAIT.timeoutMs);
+  // On a busy machine, its comparison with the kube-apiserver alone takes two minutes.
+  await server.waitFor(/The master \S+ is ready/, 3 * WAIT.timeoutMs);
   return server;
 }
 
