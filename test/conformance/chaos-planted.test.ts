@@ -37,7 +37,7 @@ test('kills find a member that loses an entry when it starts again', async (t) =
       return outcome;
     };
     let result = await search();
-    for (let runs = 1; runs < MAX_RUNS && !FOUND.test(result.stdout); runs++) result = await search();
+    for (let runs = 1; runs < MAX_RUNS && result.code === 0; runs++) result = await search();
     assert.equal(result.code, 1, result.stderr);
     assert.match(result.stdout, FOUND);
     assert.match(result.stdout, /again: npm run chaos -- --fault kill /);
