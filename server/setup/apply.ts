@@ -13,6 +13,7 @@ import { reservationOf } from './memory.ts';
 import type { Choices, Plan, Say, Situation, Step } from './model.ts';
 import { RECORD_FILE, RUN_DIRECTORY } from './places.ts';
 import { execute, runVisibly } from './program.ts';
+import { killShims } from './shims.ts';
 import { TASKS } from './tasks.ts';
 
 /** Errors: UsageError without systemd or root. */
@@ -119,6 +120,8 @@ export async function perform(step: Step, means: Means): Promise<unknown> {
       return execute(step.argv, step.journal);
     case 'keelson':
       return runVisibly(step, situation?.credentials);
+    case 'kill-shims':
+      return killShims(say);
     case 'task':
       assert(situation !== undefined, 'an undo has no tasks');
       return TASKS[step.task].run({ ...situation, ledger, say });

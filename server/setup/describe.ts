@@ -28,6 +28,8 @@ function describeStep(step: Step): readonly string[] {
       return [step.argv.map(shellWord).join(' ')];
     case 'keelson':
       return [['keelson', ...step.args].map(shellWord).join(' ')];
+    case 'kill-shims':
+      return ["kill the Pods' remaining processes"];
     case 'task':
       return [TASKS[step.task].text];
   }

@@ -29,6 +29,8 @@ export const SETUP_LIMITS = {
   pluginMs: 20_000,
   /** A stopped node counts as ready for less than this. */
   nameMs: 2 * 60_000,
+  /** The exit of a killed process. */
+  exitMs: 60_000,
   /** The list of a node's Pods. */
   responseBytes: 64 * 2 ** 20,
   /** A token or credentials on standard input. */

@@ -215,6 +215,7 @@ export type Step =
   | { readonly type: 'run'; readonly argv: readonly string[]; readonly journal?: string }
   /** Another command of this program. It prints to the terminal; with `isQuiet`, only its errors. */
   | { readonly type: 'keelson'; readonly args: readonly string[]; readonly isQuiet?: boolean }
+  | { readonly type: 'kill-shims' }
   | { readonly type: 'task'; readonly task: Task };
 
 export interface Stage {

@@ -7,6 +7,7 @@ import { isWritable, optional, remove, run, when } from './steps.ts';
 const KEPT = [FILES.containerdUnit, FILES.unpacking, FILES.runcMark, FILES.aptSource, FILES.dnfSource, FILES.backupKey];
 /** A master that is set up again continues with these. */
 const KEPT_WITH_DATA = [FILES.credentials, FILES.token];
+const KILL_SHIMS = optional([{ type: 'kill-shims' }], 'reboot to stop them');
 
 /** Returns the steps that undo a setup, also an unfinished one. It does no I/O. */
 export function planUndo(facts: Facts): Plan {
@@ -37,7 +38,7 @@ export function planUndo(facts: Facts): Plan {
         title: 'Removing the Pods',
         steps: [...disable('kubelet'), run('systemctl', 'start', 'containerd'), reset, ...podNetworkRemoval(facts)],
       }),
-      { title: 'Stopping the services', steps: services.flatMap(disable) },
+      { title: 'Stopping the services', steps: [...services.flatMap(disable), ...when(hasJoined, KILL_SHIMS)] },
       {
         title: 'Removing the configuration',
         steps: [run('rm', '-f', LEARNED_SERVERS, NODE.shutdownDelay), ...removals],

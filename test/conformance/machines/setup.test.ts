@@ -105,9 +105,12 @@ test('a kubelet that finishes an interrupted join during the next setup stays jo
 
 test('an undo keeps the data, with which the master returns', async () => {
   await m1.type('kubectl create secret generic kept --from-literal=a=b');
+  // Like a sandbox that the kubelet has not finished, this container is unknown to kubeadm.
+  await m1.type(`sudo ctr --namespace k8s.io run --detach --null-io --runc-binary /usr/libexec/runc-without-limits \\
+    docker.io/library/busybox:1.37 unknown httpd -f`);
   for (const machine of [n1, m1]) {
     await machine.type('sudo keelson setup undo');
-    assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns" || true'), '');
+    assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns|httpd" || true'), '');
   }
   assert.deepEqual(await filesOn(m1), blank);
   await m1.type(`${FOUND} --schedulable; kubectl get secret kept; kubectl delete node n1`);
