@@ -20,7 +20,9 @@ export const WAIT = { timeoutMs: 180_000, everyMs: 500, maxEveryMs: 3000 };
 const MEASURED = { timeoutMs: WAIT.timeoutMs, everyMs: 100 };
 /** Each change makes every node rewrite its rules. A gap is measured too short by at most this pause. */
 const MOVE_PAUSE_MS = IS_RELEASE_RUN ? 300 : 2000;
-const CLIENTS = 'test/conformance/machines/clients.yaml';
+/** Each call starts several processes. A gap is measured too long by at most this pause. */
+const CALL_PAUSE_SECONDS = IS_RELEASE_RUN ? '0.25' : '1';
+const CLIENTS = readFileSync('test/conformance/machines/clients.yaml', 'utf8').replaceAll('PAUSE', CALL_PAUSE_SECONDS);
 
 /** The manual's application with a Pod on every machine, and the clients of `clients.yaml`. */
 export class Application {
@@ -38,7 +40,7 @@ export class Application {
 
   /** Spreads the running application, and starts its clients. */
   async start(master: SystemdMachine): Promise<void> {
-    await master.type('kubectl apply -f -', readFileSync(CLIENTS, 'utf8'));
+    await master.type('kubectl apply -f -', CLIENTS);
     this.#token = (await master.type('kubectl create token default')).trim();
     const strategy = { rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } };
     await this.#send(WEB, { spec: { replicas: this.#all.length, strategy } });
@@ -47,7 +49,7 @@ export class Application {
 
   /** Removes the clients, and returns the application to the manual's form. */
   async stop(master: SystemdMachine): Promise<void> {
-    await master.type('kubectl delete -f -', readFileSync(CLIENTS, 'utf8'));
+    await master.type('kubectl delete -f -', CLIENTS);
     await master.type('kubectl delete deployment web --cascade=foreground');
     await master.type('kubectl apply -f /usr/lib/keelson/docs/start/web.yaml; kubectl rollout status deployment/web');
   }

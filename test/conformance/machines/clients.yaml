@@ -31,8 +31,8 @@ spec:
             - |
               trap exit TERM
               for port in 8000 8001; do mkdir /$port; echo $port > /$port/index.html; httpd -p $port -h /$port; done
-              while sleep 0.25; do timeout 1 wget -qO- http://10.96.0.20 >> /out/beacon; done &
-              while sleep 0.25; do timeout 1 wget -qO /dev/null http://web && cat /proc/uptime >> /out/calls; done
+              while sleep PAUSE; do timeout 1 wget -qO- http://10.96.0.20 >> /out/beacon; done &
+              while sleep PAUSE; do timeout 1 wget -qO /dev/null http://web && cat /proc/uptime >> /out/calls; done
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
