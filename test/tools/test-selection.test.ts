@@ -29,9 +29,14 @@ test('a prefix selects slow files too, and a path selects one file', () => {
   assert.deepEqual(filesOf('--acceptance', 'test/conformance/chaos.test.ts'), ['conformance/chaos']);
 });
 
-/** Parses jobs such as `low:0.5`, which has a priority and a load. */
+/** Parses jobs such as `low:0.5`, which has a priority and a load. `+masters` may follow. */
 const jobsOf = (text: string) =>
-  [...text.matchAll(/(\w+):(\S+)/g)].map(([name, priority, load]) => ({ name, priority, load: Number(load) }));
+  [...text.matchAll(/(\w+):([\d.]+)(\+masters)?/g)].map(([name, priority, load, masters]) => ({
+    name,
+    priority,
+    load: Number(load),
+    hasMasters: masters !== undefined,
+  }));
 
 for (const [what, running, waiting, idleCores, expected] of [
   ['waiting jobs share a core', 'normal:0.3 normal:0.3 high:0.3', 'normal:1', 0, 'normal:1'],
@@ -40,6 +45,8 @@ for (const [what, running, waiting, idleCores, expected] of [
   ['the number of jobs has a limit', 'normal:0 normal:0 normal:0 normal:0', 'normal:0', 2, undefined],
   ['a test with machines waits for another', 'machines:1', 'machines:1 normal:1', 1, 'normal:1'],
   ['and counts twice', 'machines:0 normal:0 normal:0', 'normal:0', 2, undefined],
+  ['masters and timed tests wait for it', 'machines:1', 'normal:1+masters high:1 normal:2', 0, 'normal:2'],
+  ['it starts before them', 'normal:1 normal:1', 'normal:1+masters machines:1', 1, 'machines:1'],
   ['a job larger than the machine runs', '', 'normal:9', 0, 'normal:9'],
   ['a simulation runs beside busy jobs', 'normal:1 normal:1', 'normal:1 low:1', 0, 'low:1'],
   ['a second one waits', 'normal:1 normal:1 low:1', 'normal:1 low:1', 0, undefined],

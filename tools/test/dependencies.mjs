@@ -27,12 +27,22 @@ export function listTests() {
  * outdated code, because `buildModules` has removed the outdated bundles.
  * @param {string[]} tests
  */
-export function mayRunBundle(tests) {
+export const mayRunBundle = (tests) => importsCode(tests, /node:child_process|\/bundle\b/);
+
+/** Reports whether a test can start masters or hosts, which use CPU time even while it waits. @param {string} test */
+export const mayRunMasters = (test) =>
+  importsCode([test], /\/kit\/(?:hosts|installation|masters)\.js/, /^(?:test|chaos)\//);
+
+/**
+ * Reports whether these tests, or a module that they import through the paths in `within`, have matching code.
+ * @param {string[]} tests @param {RegExp} pattern
+ */
+function importsCode(tests, pattern, within = /^/) {
   const paths = new Set(tests.map((file) => `test/${file}.test.ts`));
   for (const path of paths) {
     const code = codeOf(path);
-    if (/node:child_process|\/bundle\b/.test(code)) return true;
-    for (const imported of importsOf(path, code)) paths.add(imported);
+    if (pattern.test(code)) return true;
+    for (const imported of importsOf(path, code)) if (within.test(imported)) paths.add(imported);
   }
   return false;
 }

@@ -15,7 +15,7 @@ const LIMITS = {
   low: { weight: 5, timeoutMinutes: 60 },
   normal: { weight: 100, timeoutMinutes: 20 },
   high: { weight: 150, timeoutMinutes: 50 },
-  machines: { weight: 150, timeoutMinutes: 50 },
+  machines: { weight: 200, timeoutMinutes: 50 },
   exclusive: { weight: 150, timeoutMinutes: 50 },
 };
 /** A release run allows this many times as long. */

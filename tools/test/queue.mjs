@@ -2,19 +2,21 @@
 // quarter of a core, for as long as their test is delayed.
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { mayRunMasters } from './dependencies.mjs';
+import { isConformance } from './plan.mjs';
 
 const SAMPLE_MS = 1000;
 /** The idle share of a core from which a short job starts, although the recorded loads fill the machine. */
 const IDLE_CORES = 0.4;
 /** Limits how much the jobs slow each other when all stop waiting at once. */
 const MAX_JOBS_PER_CORE = 2;
-/** A job with machines counts as two jobs, and shares these cores with no other of its kind. */
+/** A job with machines counts as two jobs, and shares these cores only with jobs that can wait at no cost. */
 const CORES_FOR_MACHINES = 2;
 const BYTES_PER_JOB = 2 * 2 ** 30;
 const UNKNOWN_COST = { seconds: 30, cpuSeconds: 24 };
 
 /** @typedef {import('./plan.mjs').Job} Job */
-/** `load` is the mean number of cores in use. @typedef {Job & { load: number }} Entry */
+/** `load` is the mean number of cores in use. @typedef {Job & { load: number, hasMasters: boolean }} Entry */
 /** @typedef {{ cores: number, maxJobs: number, idleCores: number }} Capacity */
 
 /**
@@ -26,7 +28,11 @@ export async function runQueue(jobs, { costs, run, signal }) {
   const costOf = (/** @type {Job} */ job) => costs.get(job.name) ?? UNKNOWN_COST;
   const waiting = jobs
     .toSorted((a, b) => costOf(b).seconds - costOf(a).seconds)
-    .map((job) => ({ ...job, load: costOf(job).cpuSeconds / costOf(job).seconds }));
+    .map((job) => ({
+      ...job,
+      load: costOf(job).cpuSeconds / costOf(job).seconds,
+      hasMasters: isConformance(job.name) && mayRunMasters(job.name),
+    }));
   const cores = availableParallelism();
   const maxJobs = Math.min(cores * MAX_JOBS_PER_CORE, Math.ceil(totalmem() / BYTES_PER_JOB));
   /** @type {Map<Entry, Promise<number>>} */
@@ -58,14 +64,14 @@ export function nextJob(waiting, running, { cores, maxJobs, idleCores }) {
   if (running.some(({ priority }) => priority === 'exclusive')) return undefined;
   const foreground = running.filter(({ priority }) => priority !== 'low');
   const withMachines = running.filter(({ priority }) => priority === 'machines').length;
-  const allowsMachines = withMachines < Math.max(1, Math.floor(cores / CORES_FOR_MACHINES));
-  const candidates = waiting.filter(
-    ({ priority }) => priority === 'normal' || priority === 'high' || (priority === 'machines' && allowsMachines),
+  const hasFreeCores = withMachines < Math.max(1, Math.floor(cores / CORES_FOR_MACHINES));
+  const candidates = waiting.filter(({ priority, hasMasters }) =>
+    hasFreeCores ? priority !== 'low' && priority !== 'exclusive' : priority === 'normal' && !hasMasters,
   );
-  const [next] = candidates;
+  const next = candidates.find(({ priority }) => priority === 'machines') ?? candidates[0];
   if (next !== undefined && foreground.length + withMachines < maxJobs) {
     const load = foreground.reduce((sum, job) => sum + job.load, next.load);
-    if (foreground.length < cores || load <= cores) return next;
+    if (next.priority === 'machines' || foreground.length < cores || load <= cores) return next;
     // The others may stop waiting at any time, so the shortest job fills the gap.
     if (idleCores >= IDLE_CORES) return candidates.at(-1);
   }
