@@ -186,7 +186,7 @@ class PackedBackend implements Backend {
     /** Consecutive rows of the packs being rewritten. */
     let rows: BackendRow[] = [];
     const pack = (): void => {
-      puts.push(...packed(rows));
+      for (const put of packed(rows)) puts.push(put);
       rows = [];
     };
     await this.#newest;
@@ -206,7 +206,7 @@ class PackedBackend implements Backend {
             continue;
           }
           deletes.push({ op: 'delete', space: PACKED_SPACE, key: row.key });
-          rows.push(...merged(this.#opened(row).rows, changes.slice(next, end)));
+          for (const each of merged(this.#opened(row).rows, changes.slice(next, end))) rows.push(each);
           next = end;
         }
       }
@@ -214,7 +214,7 @@ class PackedBackend implements Backend {
       await view.close();
     }
     const behindAll = changes.slice(next);
-    rows.push(...merged([], behindAll));
+    rows = rows.concat(merged([], behindAll)); // no spread: one deletion may have millions of rows
     pack();
     const last = behindAll.at(-1)?.key;
     if (last !== undefined && (this.#lastKey === undefined || compareBytes(this.#lastKey, last) < 0))

@@ -94,8 +94,10 @@ export class Arena implements Imaged<ArenaNumbers> {
       this.#free.set(size, this.word(freed, 0));
       return freed;
     }
+    // The first unit of the first chunk is NO_BLOCK, so a block that needs a whole chunk must not get that one.
+    if (this.#words.length === 0) this.#grow(1);
     if (size > MAX_CHUNK_UNITS) return this.#add(size) * MAX_CHUNK_UNITS;
-    if (this.#next + size > this.#end) this.#grow(size);
+    while (this.#next + size > this.#end) this.#grow(size);
     const block = this.#next;
     this.#next += size;
     return block;

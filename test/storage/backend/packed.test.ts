@@ -260,3 +260,13 @@ function put(key: string, value: string): BackendOp {
 function metaPut(value: string): BackendOp {
   return { op: 'put', space: 'meta', key: utf8Bytes('n'), value: utf8Bytes(value) };
 }
+
+test('the first write may have more rows than a call can have arguments', async () => {
+  const backend = await packedOver(new MemoryBackends()).open('/db', 'revisionsFirst');
+  const value = Uint8Array.of(1);
+  const keyOf = (n: number): Uint8Array => Uint8Array.of(n >> 16, n >> 8, n);
+  await backend.write(
+    Array.from({ length: 150_000 }, (_, n): BackendOp => ({ op: 'put', space: 'revision', key: keyOf(n), value })),
+  );
+  assert.deepEqual(await backend.get('revision', keyOf(149_999)), value);
+});

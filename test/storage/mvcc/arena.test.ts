@@ -102,3 +102,13 @@ test('an invalid arena image is rejected', () => {
   assert.equal(new Arena(UNIT_BYTES).restore({ numbers, pieces: [first.slice(0, -4)] }), false);
   assert.equal(new Arena(UNIT_BYTES).restore({ numbers: { ...numbers, next: numbers.end + 1 }, pieces }), false);
 });
+
+test('the first block has its whole size, however large it is', () => {
+  for (const units of [511, 512, 65_536, 131_072]) {
+    const arena = new Arena(8);
+    const block = arena.take(units);
+    assert.notEqual(block, 0);
+    arena.setWord(block, 2 * units - 1, 7);
+    assert.equal(arena.word(block, 2 * units - 1), 7);
+  }
+});
