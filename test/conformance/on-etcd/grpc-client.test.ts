@@ -7,7 +7,7 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } fr
 import { kvClientSuite } from '../../etcd-client/suite.ts';
 import { client as program, temporaryFolder } from '../../kit/cluster.ts';
 import { startRealEtcd } from '../../kit/etcd.ts';
-import { run } from '../../kit/process.ts';
+import { run, soon } from '../../kit/process.ts';
 
 const TIMEOUT = { timeout: 180_000 };
 
@@ -32,6 +32,12 @@ suite('the client over gRPC on a real etcd', () => {
     const client = connectKvClient({ endpoints: etcd.clientUrls });
     try {
       await client.put({ ...EMPTY_PUT_REQUEST, key: 'failover' });
+      // Only the members that are connected already take turns.
+      const members = new Set<bigint | undefined>();
+      await soon('a response of each member', async () => {
+        members.add((await client.range({ ...EMPTY_RANGE_REQUEST, key: 'failover' })).header?.memberId);
+        assert.equal(members.size, 3);
+      });
       const watches = etcd.clientUrls.map(() => client.watch());
       for (const watch of watches) {
         watch.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: 'failover' });
