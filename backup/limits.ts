@@ -2,7 +2,7 @@ const MIB = 1024 * 1024;
 
 /** The limits of the archiver. Tests and the simulator use smaller ones. */
 export const ARCHIVER_LIMITS = {
-  /** How often the archiver looks for work. */
+  /** How often the archiver looks for work while it has any. An idle one waits for an entry, or for `segmentMs`. */
   tickMs: 100,
   /** The minimum time between two segments, unless a full one is waiting. It bounds the writes that can be lost. */
   segmentMs: 1000,

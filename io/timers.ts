@@ -36,6 +36,42 @@ export function every(clock: Clock, intervalMs: number, run: () => void): () => 
   return () => cancel();
 }
 
+/** The pause of a loop, which an event can end early. */
+export class Pause {
+  readonly #clock: Clock;
+  readonly #signal: CancelSignal;
+  #current: { readonly end: () => void; endMs: number; cancel: () => void } | undefined;
+
+  /** `signal` ends the current pause and all later ones. */
+  constructor(clock: Clock, signal: CancelSignal) {
+    this.#clock = clock;
+    this.#signal = signal;
+    signal.addEventListener('abort', () => this.#current?.end(), { once: true });
+  }
+
+  /** Resolves after `delayMs`. Calls must not overlap. */
+  wait(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#signal.aborted) return resolve();
+      const end = (): void => {
+        this.#current?.cancel();
+        this.#current = undefined;
+        resolve();
+      };
+      this.#current = { end, endMs: this.#clock.nowMs() + delayMs, cancel: this.#clock.after(delayMs, end) };
+    });
+  }
+
+  /** Ends the current pause, if there is one, within `delayMs`. */
+  shorten(delayMs: number): void {
+    const [current, endMs] = [this.#current, this.#clock.nowMs() + delayMs];
+    if (current === undefined || current.endMs <= endMs) return;
+    current.cancel();
+    current.endMs = endMs;
+    current.cancel = this.#clock.after(delayMs, current.end);
+  }
+}
+
 /** Runs any number of periodic tasks on one timer, so that an idle process wakes once for all of them. */
 export class Ticker {
   readonly #clock: Clock;

@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
-import { sleep } from '../../io/timers.ts';
+import { Pause, sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { EntryWrites } from '../../storage/machine/machine.ts';
 import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
@@ -66,6 +66,7 @@ export class Archiver {
   readonly #requests = new BaseRequests();
   readonly #jobs: Readonly<Record<'log' | 'base', Job>>;
   readonly #closing = new AbortController();
+  readonly #pause: Pause;
   readonly #running: Promise<void>;
   readonly #counts = { segments: 0, bases: 0, bytes: 0, gaps: 0, repairs: 0 };
   #position: Position | undefined;
@@ -91,6 +92,7 @@ export class Archiver {
     this.#archive = archive;
     this.#logger = logger;
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
+    this.#pause = new Pause(clock, this.#closing.signal);
     this.#isPaused = isPaused ?? (() => false);
     this.#tail = new Tail(this.#mark(0), this.#limits);
     this.#backlog = new Backlog(this.#limits);
@@ -119,6 +121,7 @@ export class Archiver {
       onFlaw: (flaw) => this.#replaceChain(flaw),
       onLost: () => {
         this.#term = 0;
+        this.#wake();
       },
     });
     this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
@@ -127,11 +130,16 @@ export class Archiver {
       applied: (entry) => {
         const writes = member.machine.lastWrites();
         const nowMs = clock.nowMs();
+        const isNewTerm = entry.term !== this.#tail.last.term;
         this.#tail.append(entry, writes, this.#mark(this.#tail.last.timeMs), nowMs);
         if (renewals?.mayWait(writes) !== true) this.#backlog.add(entry.index, nowMs);
+        if (isNewTerm || this.#hasUrgentEntries) this.#wake();
       },
       lastUpload: () => (this.#term > 0 && this.#position?.isWhole === true && !this.#isBroken ? this.#lastUpload : ''),
-      replaced: () => this.#tail.reset(this.#mark(this.#tail.last.timeMs)),
+      replaced: () => {
+        this.#tail.reset(this.#mark(this.#tail.last.timeMs));
+        this.#wake();
+      },
     });
     this.#running = this.#run();
   }
@@ -151,6 +159,7 @@ export class Archiver {
   async takeBase(): Promise<TakenBase> {
     await this.#member.readBarrier(this.#member.deadline());
     if (!this.#member.isLeader || this.#closing.signal.aborted) throw notLeader();
+    this.#wake();
     return this.#requests.request();
   }
 
@@ -222,9 +231,29 @@ export class Archiver {
         this.#backlog.release(this.#position?.index ?? 0);
         this.#measure();
       } else this.#requests.reject(notLeader());
-      await sleep(this.#clock, this.#limits.tickMs, signal);
+      await this.#pause.wait(this.#pauseMs());
     }
     this.#requests.reject(notLeader());
+  }
+
+  #wake(): void {
+    this.#pause.shorten(this.#limits.tickMs);
+  }
+
+  get #hasUrgentEntries(): boolean {
+    const isFull = this.#tail.sizeBytes > this.#limits.segmentBytes;
+    return isFull || this.#backlog.sinceMs(this.#position?.index ?? 0) !== undefined;
+  }
+
+  /** Returns a tick, unless the archive is sound and only a heartbeat or a check will become due. */
+  #pauseMs(): number {
+    const { tickMs, segmentMs, heartbeatMs } = this.#limits;
+    const position = this.#position;
+    const isSound = position?.isWhole === true && this.#behindSinceMs === undefined && !this.#requests.isPending;
+    if (!isSound || this.#hasUrgentEntries || this.#jobs.log.error !== undefined) return tickMs;
+    if (!this.#member.isLeader) return this.#witness.seesLeader ? Math.max(tickMs, segmentMs) : tickMs;
+    if (this.#term === 0 || this.#needsBase(position)) return tickMs;
+    return Math.max(tickMs, Math.min(segmentMs, this.#segmentAtMs + heartbeatMs - this.#clock.nowMs()));
   }
 
   /** After a jump of the clock, the next segment or heartbeat is due at once, so that the archive shows the jump. */
@@ -421,6 +450,7 @@ export class Archiver {
 
   #replaceChain(flaw: Flaw): void {
     this.#requests.flaw = flaw;
+    this.#wake();
     if (flaw.isBroken) this.#counts.repairs++;
     this.#logger[flaw.isBroken ? 'error' : 'info']({}, `${flaw.reason}; a new base follows`);
   }

@@ -13,6 +13,7 @@ import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { MemberBackup } from '../../server/archiver/archiver.ts';
 import { nodeHost } from '../../server/host/node.ts';
@@ -273,4 +274,31 @@ test('an idle master uploads within the time for which a restore watches', async
     skippedMs += CLOCK_LIMITS.masterHeartbeatMs;
     await until(() => backup.status()?.segments !== before);
   }
+});
+
+test('an idle archiver waits for an entry or a request, and not for its next look', async (t) => {
+  const cluster = await runningCluster(1);
+  const member = cluster.member('m1');
+  const logger = { info: quiet, warn: quiet, error: quiet };
+  // Each look for work asks whether uploads are paused.
+  const isPaused = t.mock.fn(() => false);
+  const limits = { tickMs: 1, segmentMs: 3_600_000, heartbeatMs: 3_600_000 };
+  const archiver = new Archiver(member, { archive: archiveOn(new MemoryStore()), logger, limits, isPaused });
+  t.after(() => archiver.close());
+  const isLooking = async (): Promise<boolean> => {
+    const looks = isPaused.mock.callCount();
+    for (let tick = 0; tick < 20; tick++) await sleep(nodeClock, limits.tickMs);
+    return isPaused.mock.callCount() > looks;
+  };
+  // The member's own entries may follow a base, and wait for the next segment.
+  const takeBaseAndRest = () =>
+    until(async () => {
+      assert.equal((await archiver.takeBase()).revision, member.machine.revision);
+      return !(await isLooking());
+    });
+  await takeBaseAndRest();
+  await cluster.client('m1').put(putOf('a', '1'));
+  assert.ok(await isLooking());
+  await takeBaseAndRest();
+  await takeBaseAndRest();
 });

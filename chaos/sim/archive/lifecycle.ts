@@ -155,10 +155,14 @@ export class ArchiveLifecycle implements Guest {
   }
 
   async #roll(keys: readonly ArchiveKey[]): Promise<void> {
+    const world = this.#world;
+    const isFrozen = (run: object): boolean => world.members.some((each) => each.running === run && each.isPaused);
     this.#keys = keys;
     for (const [run, master] of [...this.#masters]) {
+      // A rollout waits for a frozen master, whose uploads in progress use its old keys.
+      while (isFrozen(run) && !world.isOver) await world.clock.sleep(LOOK_MS);
       if (!run.isOver) master.useKeys(keys);
-      await this.#world.clock.sleep(300);
+      await world.clock.sleep(300);
     }
   }
 
