@@ -5,7 +5,7 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { requestBase, serveBases } from '../../server/master/backup/bases.ts';
 import { PROOF_TIMES } from '../../server/master/backup/limits.ts';
 import { type OwnBackup, Prover } from '../../server/master/backup/prover.ts';
-import { PROOF, readBackupRecord, type Verdict } from '../../server/master/backup/records.ts';
+import { BASE_REQUEST, PROOF, readBackupRecord, type Verdict } from '../../server/master/backup/records.ts';
 import { evaluateDrill } from '../../server/master/backup/verdict.ts';
 import { until } from '../kit/wait.ts';
 import { destroyClusters, runningCluster } from '../member/kit.ts';
@@ -20,7 +20,7 @@ const quiet = (): void => undefined;
 /** Returns three provers on one store, with a clock that the test moves. m1 leads, and the date of m2 is wrong. */
 async function createMasters() {
   const kv = (await runningCluster(3)).client('m1');
-  const state = { nowMs: 0, keyId: 'a', bases: 0, drills: {} as Record<string, () => Promise<Verdict>> };
+  const state = { nowMs: 0, keyId: 'a', bases: 0, steps: 0, drills: {} as Record<string, () => Promise<Verdict>> };
   const tried: string[] = [];
   const create = (name: string): Prover => {
     const wallMs = (): number => state.nowMs + (name === 'm2' ? 1000 * HOUR_MS : 0);
@@ -43,12 +43,22 @@ async function createMasters() {
     isLeader: true,
     takeBase: async () => ({ ...POINT, timeline: ++state.bases }),
   });
+  const seen = new Map<Prover, string>();
+  /** Skips a prover at rest whose inputs have not changed, as its reconciler does. */
+  const tendIfDue = async (prover: Prover): Promise<void> => {
+    const records = await Promise.all([readBackupRecord(kv, PROOF), readBackupRecord(kv, BASE_REQUEST)]);
+    const inputs = JSON.stringify([records, prover.describe()]);
+    if (prover.isAtRest && inputs === seen.get(prover)) return;
+    seen.set(prover, inputs);
+    state.steps++;
+    await prover.tend();
+  };
   /** Lets time pass and the masters settle. Returns those that tried a restore, and the leader's status. */
   const advance = async (byMs: number): Promise<string> => {
     state.nowMs += byMs;
     for (let round = 0; round < 8; round++) {
       await serve();
-      for (const prover of provers.values()) await prover.tend();
+      for (const prover of provers.values()) await tendIfDue(prover);
     }
     return [...tried.splice(0), provers.get('m1')?.status()?.isProven ? 'proven' : 'unproven'].join(' ');
   };
@@ -58,7 +68,8 @@ async function createMasters() {
 test('one follower proves the backup per interval, key and requested base, whatever its date', async () => {
   const { kv, state, serve, advance } = await createMasters();
   assert.equal(await advance(0), 'm2 proven');
-  assert.equal(await advance(HOUR_MS - 1), 'proven');
+  state.steps = 0;
+  assert.deepEqual([await advance(HOUR_MS - 1), state.steps], ['proven', 0]);
   assert.equal(await advance(1), 'm2 proven');
   state.keyId = 'b';
   assert.deepEqual([await advance(0), state.bases], ['m2 proven', 1]);

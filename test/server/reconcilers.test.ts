@@ -49,6 +49,32 @@ test('a reconciler runs at its start, when one of its inputs changes and at its 
   }
 });
 
+test('a changed record starts its reconciler at once, but only once between two ticks', async () => {
+  const { clock, kv, reconcilers } = setUp();
+  const ticks: number[] = [];
+  const reconcile = async () => ticks.push(clock.nowMs() / tickMs);
+  await reconcilers.start({ name: 'a', inputs: { records: [{ key: '/key' }] }, reconcile });
+  for (const at of [2.25, 2.5, 2.75, 3.25]) clock.after(at * tickMs, () => void commit(kv, [put('/key', '')]));
+  await clock.run(10 * tickMs);
+  assert.deepEqual(ticks, [0, 2.25, 3, 3.25]);
+});
+
+test('records are read only after a change, and no change is missed when their watch ends', async (t) => {
+  const { clock, kv, reconcilers } = setUp();
+  let runs = 0;
+  await reconcilers.start({ name: 'a', inputs: { records: [{ key: '/key' }] }, reconcile: async () => runs++ });
+  const { mock: reads } = t.mock.method(kv, 'txn');
+  for (const end of [() => undefined, () => kv.breakWatches(), () => kv.breakWatches(new StoreError('COMPACTED'))]) {
+    runs = 0;
+    end();
+    await commit(kv, [put('/key', '')]);
+    await clock.run(3 * tickMs);
+    reads.resetCalls();
+    await clock.run(resyncMs / 2);
+    assert.deepEqual({ runs, reads: reads.callCount() }, { runs: 1, reads: 0 }, String(end));
+  }
+});
+
 test('a change during a run causes another run', async () => {
   const { clock, reconcilers } = setUp();
   let runs = 0;

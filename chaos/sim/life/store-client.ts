@@ -63,10 +63,20 @@ export const dialStore = (site: Site, caller: Caller, { tls, url }: KvClientOpti
 
 /** Returns a master's client of its own member. */
 export const connectLocally = (site: Site, caller: Caller, kv: KvClient): KvClient =>
-  createClient(site, caller, (method, args) => invoke(kv, method, args));
+  createClient(
+    site,
+    caller,
+    (method, args) => invoke(kv, method, args),
+    () => caller.process.bind(kv.watch()),
+  );
 
 /** Faults at random times rarely fall between two steps of a protocol, so these follow a write. */
-function createClient(site: Site, { process, address, isSpared }: Caller, send: Call): KvClient {
+function createClient(
+  site: Site,
+  { process, address, isSpared }: Caller,
+  send: Call,
+  watch?: KvClient['watch'],
+): KvClient {
   const call: Call = async (method, args) => {
     const response = await send(method, args);
     if (site.takeAimedFault('lost response', address, method)) throw new StoreError('TIMEOUT');
@@ -77,6 +87,7 @@ function createClient(site: Site, { process, address, isSpared }: Caller, send: 
     throw new StoreError('TIMEOUT');
   };
   const own = {
+    watch,
     close: async () => undefined,
     async *snapshot() {
       yield* (await send('snapshot', [])) as readonly unknown[];

@@ -78,7 +78,21 @@ export class Prover {
     return { isProven: last.ok && isRecent, last: { ...last, ageMs } };
   }
 
-  /** Takes one step. Call it periodically; it does not wait for the drill. Errors: StoreError. */
+  /** Whether `tend` has nothing to do until the records or the result of `describe` change. */
+  get isAtRest(): boolean {
+    const own = this.#options.backup();
+    if (own === undefined) return true;
+    const { subject, last, prover } = this.#record?.value ?? {};
+    return subject === subjectOf(own) && last?.ok === true && prover === undefined && this.#dueSinceMs === undefined;
+  }
+
+  /** Returns the state of this master on which the next step depends. */
+  describe(): unknown {
+    const own = this.#options.backup();
+    return own && [subjectOf(own), own.isLeader, own.repairs, own.revision > 0, this.#isOld(own)];
+  }
+
+  /** Takes one step. Call it periodically unless `isAtRest`; it does not wait for the drill. Errors: StoreError. */
   async tend(): Promise<void> {
     const { backup, name } = this.#options;
     const record = await this.#observe();
@@ -130,13 +144,17 @@ export class Prover {
     await writeBackupRecord(this.#options.kv, BASE_REQUEST, { value: { isPending: true, isRepair: true } });
   }
 
+  #isOld({ intervalMs }: OwnBackup): boolean {
+    return this.#options.clock.nowMs() - this.#proofAtMs >= intervalMs;
+  }
+
   async #isTurn(own: OwnBackup, { subject, last, prover }: ProofRecord): Promise<boolean> {
     const { kv, clock, name, times } = this.#options;
     const base = await readBackupRecord(kv, BASE_REQUEST);
     const occasion = `${subject} ${base.value.isRepair ? 0 : base.modRevision}`;
     if (occasion !== this.#pause.occasion) this.#pause = { occasion, failures: 0, untilMs: 0 };
     const nowMs = clock.nowMs();
-    const isDue = last?.ok !== true || last.began < base.modRevision || nowMs - this.#proofAtMs >= own.intervalMs;
+    const isDue = last?.ok !== true || last.began < base.modRevision || this.#isOld(own);
     const isFree = (prover ?? name) === name || nowMs - this.#recordAtMs >= times.claimMs;
     this.#dueSinceMs = isDue && own.revision > 0 && !base.value.isPending ? (this.#dueSinceMs ?? nowMs) : undefined;
     if (this.#dueSinceMs === undefined || !isFree || nowMs < this.#pause.untilMs) return false;

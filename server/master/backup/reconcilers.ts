@@ -4,13 +4,12 @@ import type { SettingsJson } from '../../../config/settings.ts';
 import type { MetricSample } from '../../../member/observer.ts';
 import type { Components } from '../../components.ts';
 import type { OpenMember } from '../../member/open.ts';
-import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
-import type { Reconciler } from '../reconciler/reconciler.ts';
+import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
 import type { Master } from '../state/master.ts';
 import { serveBases } from './bases.ts';
 import { PROOF_TIMES } from './limits.ts';
 import { Prover } from './prover.ts';
-import type { Verdict } from './records.ts';
+import { BASE_REQUEST, PROOF, type Verdict } from './records.ts';
 import type { Goal } from './verdict.ts';
 
 /** What a drill needs. It is the only message to the drill's process. */
@@ -64,11 +63,19 @@ export function backupReconcilers(
     prover.stop();
     return cleaned;
   });
-  // A founder's keys and settings are incomplete.
-  const prove = async () => master.record.state === 'member' && prover.tend();
+  const prove = async (): Promise<unknown> => {
+    // A founder's keys and settings are incomplete.
+    if (master.record.state !== 'member') return AGAIN;
+    await prover.tend();
+    return prover.isAtRest || AGAIN;
+  };
   return [
     serveBases(kv, backup),
-    { name: 'backup-proof', inputs: { everyMs: RECONCILER_LIMITS.tickMs }, reconcile: prove },
+    {
+      name: 'backup-proof',
+      inputs: { records: [PROOF, BASE_REQUEST], local: () => prover.describe() },
+      reconcile: prove,
+    },
   ];
 }
 

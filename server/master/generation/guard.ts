@@ -2,10 +2,10 @@ import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { pollUntil } from '../../host/wait.ts';
 import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
-import type { Reconciler } from '../reconciler/reconciler.ts';
+import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
 import { describeGeneration, type Generation, merge, supersedes, threatens } from '../state/generation/generation.ts';
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
-import { postNotice, readNotices } from '../state/generation/records.ts';
+import { GENERATION, NOTICES, postNotice, readNotices } from '../state/generation/records.ts';
 import { NO_TIMELINE } from './archived.ts';
 import type { Peer } from './scout.ts';
 import { fenceSelf, formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize } from './start.ts';
@@ -71,11 +71,19 @@ export class GenerationGuard {
   /** They are separate, so that an unreachable peer or archive delays nothing else. */
   get reconcilers(): readonly Reconciler[] {
     const { visitMs, readArchiveMs } = GENERATION_LIMITS;
-    const unlessFenced = (work: () => Promise<void>) => async () => this.#isFenced || work();
+    const unlessFenced = (work: () => Promise<unknown>) => async () => this.#isFenced || work();
     return [
       {
-        name: 'generation',
+        name: 'generation-quorum',
         inputs: { everyMs: RECONCILER_LIMITS.tickMs },
+        reconcile: async () => this.#trackQuorum(),
+      },
+      {
+        name: 'generation',
+        inputs: {
+          records: [GENERATION, NOTICES],
+          local: () => [this.#hasLeader, this.#threats.size, this.#peers, generationOf(this.#host)],
+        },
         reconcile: unlessFenced(() => this.#follow()),
       },
       {
@@ -97,23 +105,28 @@ export class GenerationGuard {
     await pollUntil(this.#host.clock, wait, () => !this.#isUnannounced || undefined);
   }
 
-  /** Reads only the member's memory, unless something has changed. */
-  async #follow(): Promise<void> {
-    const { kv } = this.#member;
-    const { clock } = this.#host;
-    const notices = await readNotices(kv);
-    const nowMs = clock.nowMs();
+  #trackQuorum(): void {
+    const nowMs = this.#host.clock.nowMs();
     if (nowMs - this.#ledMs > GENERATION_LIMITS.interruptionMs) this.#period = undefined;
     this.#hasLeader = this.#member.hasLeader();
     if (this.#hasLeader) {
       this.#ledMs = nowMs;
       this.#period ??= { sinceMs: nowMs, isJoined: false };
     }
+  }
+
+  /** Reads only the member's memory, unless something has changed. The verdict on a threat depends on the time. */
+  async #follow(): Promise<unknown> {
+    const { kv } = this.#member;
+    const notices = await readNotices(kv);
+    this.#trackQuorum();
     await synchronize(this.#host, kv, { mayWrite: false });
     this.conflicts = new Set(notices.map(({ generation }) => generation.id)).size;
     for (const { generation, ageMs } of notices) this.#note(generation, ageMs);
+    const hadThreats = this.#threats.size > 0;
     await this.#decide();
     if (this.#hasLeader) await synchronize(this.#host, kv, { mayWrite: true });
+    return hadThreats && AGAIN;
   }
 
   #note(generation: Generation, ageMs: number | undefined): void {

@@ -1,6 +1,6 @@
 /** The timing of reconcilers. */
 export const RECONCILER_LIMITS = {
-  /** How often the inputs are compared, and so the shortest time between two runs of one reconciler. */
+  /** How often the inputs are compared. Between two ticks, the first change of a record causes one more comparison. */
   tickMs: 1_000,
   /** The longest time between two runs, unless a reconciler has its own. */
   resyncMs: 30_000,

@@ -6,8 +6,9 @@ import { every } from '../../../io/timers.ts';
 import type { MetricSample } from '../../../member/observer.ts';
 import { CALL } from '../../host/limits.ts';
 import { WITHOUT_QUORUM } from '../../process/explain.ts';
-import { fetchRecords, type Records } from '../state/store.ts';
+import type { Records } from '../state/store.ts';
 import { RECONCILER_LIMITS as LIMITS } from './limits.ts';
+import { RecordCache } from './record-cache.ts';
 
 /** Work that brings one part of a master to its desired state. It can be interrupted and repeated at any point. */
 export interface Reconciler {
@@ -64,23 +65,31 @@ interface ReconcilerIo {
   readonly kv?: KvClient;
 }
 
-/** Runs the reconcilers of one process on one timer. Comparing the inputs reads only the member's memory. */
+/** Runs the reconcilers of one process. A watch reports changed records, and one timer compares the other inputs. */
 export class Reconcilers {
   readonly #io: ReconcilerIo;
   readonly #cancel: () => void;
   readonly #entries: Entry[] = [];
+  readonly #records: RecordCache | undefined;
   #exclusive: Promise<void> = Promise.resolve();
+  /** Cleared until the next tick, so that reconcilers that write each other's records cannot spin. */
+  #mayWake = true;
   #isStopped = false;
 
   constructor(io: ReconcilerIo) {
     this.#io = io;
-    this.#cancel = every(io.clock, LIMITS.tickMs, () => void this.#visit(this.#entries));
+    this.#records = io.kv && new RecordCache(io.kv, () => this.#wake());
+    this.#cancel = every(io.clock, LIMITS.tickMs, () => {
+      this.#mayWake = true;
+      void this.#visit(this.#entries);
+    });
   }
 
   /** Starts reconcilers, and resolves after their first runs, even if those fail. */
   start(...reconcilers: readonly Reconciler[]): Promise<unknown> {
     const added = reconcilers.map((reconciler) => ({ reconciler, seen: '', dueMs: 0, isBusy: false, failures: 0 }));
     this.#entries.push(...added);
+    for (const { key } of reconcilers.flatMap(({ inputs }) => inputs.records ?? [])) this.#records?.add(key);
     return this.#visit(added);
   }
 
@@ -88,6 +97,7 @@ export class Reconcilers {
   stop(): void {
     this.#isStopped = true;
     this.#cancel();
+    this.#records?.close();
   }
 
   status(): readonly ReconcilerStatus[] {
@@ -96,6 +106,15 @@ export class Reconcilers {
       failures,
       error: streak !== undefined && streak.lastMs - streak.sinceMs >= LIMITS.failingMs ? streak.error : undefined,
     }));
+  }
+
+  #wake(): void {
+    if (!this.#mayWake) return;
+    this.#mayWake = false;
+    // The timer lets the changes of one transaction arrive together.
+    this.#io.clock.after(0, () => {
+      void this.#visit(this.#entries.filter(({ reconciler, streak }) => reconciler.inputs.records && !streak));
+    });
   }
 
   #visit(entries: readonly Entry[]): Promise<unknown> {
@@ -118,15 +137,11 @@ export class Reconcilers {
   }
 
   async #sample(entries: readonly Entry[]): Promise<Sample | undefined> {
-    const { kv } = this.#io;
-    const inputs = entries.map(({ reconciler }) => reconciler.inputs);
-    const keys = new Set(inputs.flatMap(({ records = [] }) => records.map(({ key }) => key)));
-    const wanted = [...keys].map((key) => ({ key, keysOnly: true }));
-    const list = inputs.some(({ members }) => members)
-      ? await kv?.memberList({ linearizable: false }, CALL)
+    const list = entries.some(({ reconciler }) => reconciler.inputs.members)
+      ? await this.#io.kv?.memberList({ linearizable: false }, CALL)
       : undefined;
     return {
-      records: kv === undefined || keys.size === 0 ? new Map() : await fetchRecords(kv, wanted, { serializable: true }),
+      records: (await this.#records?.read()) ?? new Map(),
       members: (list?.members ?? []).map((member) => Object.values(member).join()).join(),
     };
   }

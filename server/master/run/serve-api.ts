@@ -24,10 +24,11 @@ import { KmsAgreement } from '../settings/encryption/agreement.ts';
 import { upgradeReconciler } from '../settings/upgrade/command.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { withoutNodeTokens } from '../state/audit/events.ts';
-import { recordQueued } from '../state/audit/queue.ts';
+import { recordQueued, storeSpooled } from '../state/audit/queue.ts';
 import { machineAt, readRecord } from '../state/directory.ts';
 import { digestOf, readAuthorities } from '../state/keys/authorities.ts';
 import { clusterKeys } from '../state/keys/credentials.ts';
+import { RECORDS } from '../state/records.ts';
 import { listMasters } from '../state/registration.ts';
 import { readCopy, readIntactCopy } from '../state/settings/copy.ts';
 import { STATUS_LIMITS } from '../status/limits.ts';
@@ -112,7 +113,12 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
     {
       name: 'audit',
       inputs: { everyMs: RECONCILER_LIMITS.tickMs },
-      reconcile: () => recordQueued({ machine, record }, kv, () => audit),
+      reconcile: () => storeSpooled({ machine, record }, kv),
+    },
+    {
+      name: 'audit-log',
+      inputs: { records: [RECORDS.audit] },
+      reconcile: async () => (await recordQueued({ machine, record }, kv, () => audit)) && AGAIN,
     },
     upgradeReconciler({ machine, kv, logger }),
     kms.cleaner,

@@ -119,7 +119,7 @@ export class LocalSettings {
       'authorization-config',
       ...(reloadsKeys ? ([PROVIDER_CONFIG] as const) : []),
     ] as const) {
-      const value = captureValue(this.#given, name);
+      const value = this.#given.has(name) ? captureValue(this.#given, name) : null;
       if (value === null || !isShareable(value) || isDeepStrictEqual(value, this.#overrides.values[name])) continue;
       const overrides = { ...this.#overrides, values: { ...this.#overrides.values, [name]: value } };
       apiServerSettings(this.#given.with({ [RELEASE_FLAG]: releaseIn(running.values) }));

@@ -141,7 +141,8 @@ export const deletionOf = (key: string): RequestOp => ({
   request: { case: 'requestDeleteRange', requestDeleteRange: { ...EMPTY_DELETE_RANGE_REQUEST, ...spanOf(key) } },
 });
 
-const spanOf = (key: string) => ({ key, rangeEnd: key.endsWith('/') ? prefixEnd(key) : '' });
+/** Returns the range of a key, or of all under one that ends with a slash. */
+export const spanOf = (key: string) => ({ key, rangeEnd: key.endsWith('/') ? prefixEnd(key) : '' });
 
 /** Returns the value of a JSON text, or undefined if it is malformed. */
 export function parseJson(text: string): unknown {

@@ -269,7 +269,7 @@ function inRange(key: string, from: string, end: string): boolean {
 class MemoryWatch implements WatchStream {
   readonly #kv: MemoryKv;
   readonly #onClose: () => void;
-  #request: WatchCreateRequest | undefined;
+  readonly #requests = new Map<string, WatchCreateRequest>();
   #ready: WatchResponse[] = [];
   #wake: (() => void) | undefined;
   #ended = false;
@@ -284,7 +284,7 @@ class MemoryWatch implements WatchStream {
   }
 
   create(request: WatchCreateRequest): void {
-    this.#request = request;
+    this.#requests.set(request.key, request);
     this.#push({ created: true });
     const missed = this.#kv.changes(request);
     if (missed === undefined) this.#push({ canceled: true, compactRevision: this.#kv.compacted });
@@ -292,8 +292,8 @@ class MemoryWatch implements WatchStream {
   }
 
   notify(change: Change): void {
-    const request = this.#request;
-    if (request === undefined || !inRange(change.key, request.key, request.rangeEnd)) return;
+    const request = [...this.#requests.values()].find(({ key, rangeEnd }) => inRange(change.key, key, rangeEnd));
+    if (request === undefined) return;
     const prevKv = request.prevKv && change.before !== undefined ? encodeKeyValue(change.before) : undefined;
     const gone = {
       key: change.key,

@@ -74,12 +74,9 @@ export async function auditOwn(master: Origin & { readonly logger: Logger }, act
   );
 }
 
-/**
- * Records the queued operations, at least once each. Without an audit log, it leaves them to other masters for a
- * bounded time. Errors: StoreError, DiskError.
- */
-export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => AuditLog | undefined): Promise<void> {
-  const { machine, record } = origin;
+/** Moves the operations that wait in the directory to the store. Errors: StoreError, DiskError. */
+export async function storeSpooled(origin: Origin, kv: KvClient): Promise<void> {
+  const { machine } = origin;
   for (const name of await spooledIn(machine)) {
     const file = join(machine.root, name);
     const operation = parseChecked<Partial<Queued>>(await loadText(file, machine.disk))?.operation;
@@ -87,6 +84,18 @@ export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => 
     await machine.disk.remove(file);
     if (operation === undefined) throw new Error(`${file} was damaged, so its audit event is lost`);
   }
+}
+
+/**
+ * Records the operations in the store, at least once each, and reports whether there were any. Without an audit log, it
+ * leaves them to other masters for a bounded time. Errors: StoreError.
+ */
+export async function recordQueued(
+  origin: Origin,
+  kv: KvClient,
+  auditOf: () => AuditLog | undefined,
+): Promise<boolean> {
+  const { machine, record } = origin;
   const range = { key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable: true, limit: MASTER_LIMITS.auditEvents };
   const { kvs, count } = await kv.range({ ...EMPTY_RANGE_REQUEST, ...range }, CALL);
   for (const [i, { key, value, modRevision }] of kvs.map(decodeKeyValue).entries()) {
@@ -94,17 +103,18 @@ export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => 
     const ageMs = Math.abs(machine.clock.wallMs() - sinceMs);
     const mayWait = count - i <= MASTER_LIMITS.auditEvents;
     if (auditOf() === undefined) {
-      if (mayWait && ageMs < MASTER_LIMITS.auditKeepMs) return;
+      if (mayWait && ageMs < MASTER_LIMITS.auditKeepMs) break;
     } else {
       if (owner !== record.peerUrl && ageMs < MASTER_LIMITS.auditTakeoverMs) continue;
       if (!(await store(kv, entryOf(origin, operation), modRevision))) continue;
       // The API server may have stopped meanwhile.
       const audit = auditOf();
       const isRecorded = audit !== undefined && (await recordOperation(audit, operation));
-      if (!isRecorded && mayWait) return;
+      if (!isRecorded && mayWait) break;
     }
     await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key }, CALL);
   }
+  return count > 0;
 }
 
 type User = Pick<UserInfo, 'name' | 'extra'>;

@@ -7,7 +7,7 @@ import { GENERATION_LIMITS } from './limits.ts';
 
 export const GENERATION = new StoreRecord<unknown>('generation');
 /** By the other generation's ID and the source of the notice. The keys have leases. */
-const NOTICES = new StoreRecord<Notice>('notices');
+export const NOTICES = new StoreRecord<Notice>('notices');
 
 export const GENERATION_RANGE = { ...EMPTY_RANGE_REQUEST, key: GENERATION.key, serializable: true };
 export const CALL: CallOptions = { timeoutMs: GENERATION_LIMITS.peerMs };
