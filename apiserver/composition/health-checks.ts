@@ -57,18 +57,27 @@ interface HealthParts {
 
 /** Returns the health checks of an API server, with kube-apiserver's names. Only `clock` is Keelson's own. */
 export function healthChecks(parts: HealthParts): HealthChecks {
-  const { kv, otherStores = [], storePrefix, clock, tuning = {}, stopping, problem } = parts;
+  const { kv, otherStores = [], storePrefix, clock, tuning = {}, stopping, problem, quorum } = parts;
   const answers: HealthCheck['check'] = async () => undefined;
   const started: HealthCheck['check'] = async () => (stopping.aborted ? undefined : problem());
   const graceEndMs = clock.nowMs() + (tuning.livezGraceMs ?? 0);
   const startedInTime: HealthCheck['check'] = async () => (clock.nowMs() < graceEndMs ? undefined : started());
-  const key = `${storePrefix}/health`;
+  const request = rangeOf({ key: `${storePrefix}/health`, countOnly: true });
   const { storeHealthMs = STORE_TIMEOUT_MS, storeReadyMs = STORE_TIMEOUT_MS } = tuning;
-  const mainStore = (timeoutMs: number) => failWithoutQuorum(storeCheck(kv, key, timeoutMs), parts.quorum);
+  const readMain = (timeoutMs: number) => quorum?.read({ timeoutMs }) ?? kv.range(request, { timeoutMs });
+  const mainStore = (timeoutMs: number) =>
+    failWithoutQuorum(
+      storeCheck(() => readMain(timeoutMs)),
+      quorum,
+    );
   const store = mainStore(storeHealthMs);
   const others = (group: string, name: string, timeoutMs: number): readonly HealthCheck[] =>
-    otherStores.map((other, i) => ({ name: `${name}-${i}`, group, check: storeCheck(other.kv, key, timeoutMs) }));
-  const date: HealthCheck = { name: 'clock', check: async () => (parts.quorum?.hasWrongDate ? WRONG_DATE : undefined) };
+    otherStores.map((other, i) => ({
+      name: `${name}-${i}`,
+      group,
+      check: storeCheck(() => other.kv.range(request, { timeoutMs })),
+    }));
+  const date: HealthCheck = { name: 'clock', check: async () => (quorum?.hasWrongDate ? WRONG_DATE : undefined) };
   return {
     live: [
       { name: 'ping', check: answers },
@@ -117,11 +126,10 @@ function failWithoutQuorum(check: HealthCheck['check'], quorum: QuorumMonitor | 
 /**
  * A linearizable read, which needs a quorum. Anonymous users may request health checks, so concurrent checks share one.
  */
-function storeCheck(kv: KvClient, key: string, timeoutMs: number): HealthCheck['check'] {
+function storeCheck(read: () => Promise<unknown>): HealthCheck['check'] {
   let reading: Promise<undefined> | undefined;
   return () =>
-    (reading ??= kv
-      .range(rangeOf({ key, countOnly: true }), { timeoutMs })
+    (reading ??= read()
       .then(() => undefined)
       .finally(() => {
         reading = undefined;

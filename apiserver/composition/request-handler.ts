@@ -132,6 +132,7 @@ export function buildRequestHandler(
       stopping: endOfWatches,
       slice: new ServersSlice({ clock: realClock, catalog, registry, authorizer }),
       silentServers: settings.silentServers,
+      quorum: settings.quorum,
     },
     isStarting,
     version,

@@ -240,8 +240,9 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics, trust },
     stopping,
   );
-  const { storeClock = clock, archive, revisionSampleMs: intervalMs } = settings;
-  if (intervalMs !== undefined) void keepSampling(store, { clock: storeClock, intervalMs, signal: stopping.signal });
+  const { storeClock = clock, archive, quorum, revisionSampleMs: intervalMs } = settings;
+  if (intervalMs !== undefined)
+    void keepSampling(store, { clock: storeClock, intervalMs, quorum, signal: stopping.signal });
   const past = { store, catalog, admission, authorizer, archive, pools: { ...pools, registry } };
   const health = healthChecks({ ...settings, stopping: life.retiring, problem: () => life.problem });
   let name = settings.identity;

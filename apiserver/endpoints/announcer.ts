@@ -6,6 +6,7 @@ import { sleep } from '../../io/timers.ts';
 import type { SilentServers } from '../controller-runner/silent-servers.ts';
 import type { Exchange } from '../filters/exchange.ts';
 import type { Reply, Sink } from '../handlers/reply.ts';
+import type { QuorumMonitor } from '../store/quorum-monitor.ts';
 import { ANNOUNCE_LIMITS } from './limits.ts';
 import type { ServersSlice } from './servers-slice.ts';
 
@@ -20,6 +21,8 @@ export interface AnnouncerParts {
   readonly slice: Pick<ServersSlice, 'read' | 'allows'>;
   /** A report of silence is announced at once. */
   readonly silentServers?: SilentServers | undefined;
+  /** Its probes start the runs, so that both need only one read of the store. */
+  readonly quorum?: Pick<QuorumMonitor, 'beforeProbe'> | undefined;
 }
 
 /** One run of the checks, encoded once for all streams. */
@@ -82,7 +85,7 @@ export class Announcer {
   }
 
   async #keepAnnouncing(): Promise<void> {
-    const { clock, stopping, silentServers } = this.#parts;
+    const { clock, stopping, silentServers, quorum } = this.#parts;
     this.#isAnnouncing = true;
     this.#steadySinceMs = undefined;
     while (this.#listeners.size > 0 && !stopping.aborted) {
@@ -90,7 +93,12 @@ export class Announcer {
       const unsubscribe = silentServers?.subscribe(() => news.abort());
       const round = await this.#shareRound();
       await new Pacer(clock).each([...this.#listeners], (listener) => this.#send(listener, round));
+      const stopWaiting = quorum?.beforeProbe(() => {
+        void this.#shareRound();
+        news.abort();
+      });
       await sleep(clock, ANNOUNCE_LIMITS.checkIntervalMs, news);
+      stopWaiting?.();
       unsubscribe?.();
     }
     this.#isAnnouncing = false;

@@ -1,6 +1,6 @@
 /** Limits of the stream of readiness. */
 export const ANNOUNCE_LIMITS = {
-  /** The pause between two runs of the checks, which all streams share. */
+  /** The longest pause between two runs of the checks, which all streams share. */
   checkIntervalMs: 500,
   /** A failure is repeated more often than a success, because balancers compare it with other servers' states. */
   failureIntervalMs: 1_000,

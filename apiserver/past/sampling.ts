@@ -2,6 +2,15 @@ import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { type ObjectStore, rangeOf } from '../store/object-store.ts';
+import type { QuorumMonitor } from '../store/quorum-monitor.ts';
+
+interface SamplingOptions {
+  readonly clock: Clock;
+  readonly intervalMs: number;
+  /** A recent probe saves the read. */
+  readonly quorum?: Pick<QuorumMonitor, 'latest'> | undefined;
+  readonly signal: AbortSignal;
+}
 
 /**
  * Reads the store's revision at an interval until `signal` aborts, so that the times of other servers' writes are known
@@ -9,10 +18,15 @@ import { type ObjectStore, rangeOf } from '../store/object-store.ts';
  */
 export async function keepSampling(
   { kv, prefix, times }: ObjectStore,
-  { clock, intervalMs, signal }: { readonly clock: Clock; readonly intervalMs: number; readonly signal: AbortSignal },
+  { clock, intervalMs, quorum, signal }: SamplingOptions,
 ): Promise<void> {
   const request = rangeOf({ key: `${prefix}\0`, countOnly: true, serializable: true });
   for (await sleep(clock, intervalMs, signal); !signal.aborted; await sleep(clock, intervalMs, signal)) {
+    const probe = quorum?.latest;
+    if (probe !== undefined && Math.abs(clock.wallMs() - probe.wallMs) < intervalMs) {
+      times.add(probe.revision, probe.wallMs);
+      continue;
+    }
     const response = await kv
       .range(request, { timeoutMs: STORE_LIMITS.attemptTimeoutMs, signal })
       .catch(() => undefined);
