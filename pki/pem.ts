@@ -1,4 +1,5 @@
-import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, createPublicKey, hash, X509Certificate } from 'node:crypto';
+import { BoundedMap } from '../base/bounded-map.ts';
 import { missingPemText, pemBlocks } from '../base/pem.ts';
 import type { KeyPair } from './certificate.ts';
 
@@ -7,13 +8,23 @@ export class PemError extends Error {
   override readonly name = 'PemError';
 }
 
+/** The digests of the texts that have passed a check. Servers read their files every two seconds, and parsing is slow. */
+const passed = new BoundedMap<true>(64 * 1024);
+
+/** Runs a check that throws if it fails, unless the same PEM text has passed before. */
+function checkOnce(pem: string, check: () => unknown): void {
+  const digest = hash('sha256', pem, 'base64');
+  if (passed.get(digest) === undefined) check();
+  passed.set(digest, true);
+}
+
 /** Parses one certificate or a bundle from a file's text. Errors: PemError. */
 export function certificatesOf(text: string, path: string, flag: string): string {
   const blocks = pemBlocks(text).filter(({ label }) => label === 'CERTIFICATE');
   if (blocks.length === 0) throw new PemError(`${flag}: ${path} ${missingPemText(text, 'certificate')}`);
   for (const { pem } of blocks) {
     try {
-      new X509Certificate(pem);
+      checkOnce(pem, () => new X509Certificate(pem));
     } catch {
       throw new PemError(`${flag}: ${path} holds a certificate that cannot be read`);
     }
@@ -26,7 +37,7 @@ export function privateKeyOf(text: string, path: string, flag: string): string {
   const key = pemBlocks(text).find(({ label }) => label.endsWith('PRIVATE KEY'));
   try {
     if (key !== undefined) {
-      createPrivateKey(key.pem);
+      checkOnce(key.pem, () => createPrivateKey(key.pem));
       return key.pem;
     }
   } catch {
@@ -57,7 +68,8 @@ export function publicKeysOf(text: string, path: string, flag: string): readonly
 
 /** Errors: PemError when the key is not the certificate's. */
 export function checkKeyPair(pair: KeyPair, flags: string): void {
-  if (!new X509Certificate(pair.certificatePem).checkPrivateKey(createPrivateKey(pair.keyPem))) {
-    throw new PemError(`${flags}: the private key is not the certificate's`);
-  }
+  checkOnce(JSON.stringify([pair.certificatePem, pair.keyPem]), () => {
+    if (!new X509Certificate(pair.certificatePem).checkPrivateKey(createPrivateKey(pair.keyPem)))
+      throw new PemError(`${flags}: the private key is not the certificate's`);
+  });
 }

@@ -3,7 +3,6 @@ import type { ClusterClient } from '../../etcd-client/cluster-client.ts';
 import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
 import { formatShortage } from '../../etcd-client/shortage.ts';
 import { WRONG_CLOCK, WRONG_DATE } from '../../etcd-client/wrong-clock.ts';
-import { Ticker } from '../../io/timers.ts';
 import type { ForwardedBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
@@ -85,7 +84,6 @@ class LocalClient implements KvClient {
   readonly #access: Access;
   readonly #snapshots: EtcdSnapshots;
   readonly #cluster: LocalCluster;
-  readonly #ticker: Ticker;
   readonly #isHealthCheck: boolean;
 
   constructor(member: Member, access: Access, { isHealthCheck = false } = {}) {
@@ -93,7 +91,6 @@ class LocalClient implements KvClient {
     this.#access = access;
     this.#snapshots = new EtcdSnapshots(member);
     this.#cluster = new LocalCluster(member);
-    this.#ticker = new Ticker(member.io.clock, member.times.tickMs);
     this.#isHealthCheck = isHealthCheck;
   }
 
@@ -166,7 +163,6 @@ class LocalClient implements KvClient {
     const { requireLeader = false, credentials } = options ?? {};
     return new LocalWatchStream(this.#member, {
       requireLeader,
-      ticker: this.#ticker,
       access: this.#access,
       ...(credentials !== undefined && { credentials }),
     });

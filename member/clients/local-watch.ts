@@ -1,6 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { CallCredentials, WatchStream } from '../../etcd-client/kv-client.ts';
-import type { Ticker } from '../../io/timers.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../proto/gen/etcd.ts';
 import { checkWatch } from '../../storage/auth/authorize.ts';
@@ -27,8 +26,6 @@ const LEADERLESS_ELECTIONS = 3;
 
 export interface LocalWatchOptions {
   readonly requireLeader: boolean;
-  /** Paces the checks for a leader. An API server has a stream for each resource. */
-  readonly ticker: Ticker;
   readonly access: Access;
   readonly credentials?: CallCredentials;
 }
@@ -53,7 +50,7 @@ export class LocalWatchStream implements WatchStream {
     this.#credentials = options.credentials;
     this.#stream = member.watches.open(() => this.#wakeUp());
     if (options.requireLeader && member.leader === 0n) this.#failure = new StoreError('NO_LEADER');
-    this.#cancelGuard = options.requireLeader ? this.#guardLeader(options.ticker) : () => undefined;
+    this.#cancelGuard = options.requireLeader ? this.#guardLeader() : () => undefined;
   }
 
   create(request: WatchCreateRequest): void {
@@ -179,11 +176,11 @@ export class LocalWatchStream implements WatchStream {
   }
 
   /** Checks on every tick that the member keeps up with a leader. Returns a function that stops the checks. */
-  #guardLeader(ticker: Ticker): () => void {
+  #guardLeader(): () => void {
     const { clock } = this.#member.io;
     const { electionMs } = this.#member.times;
     let lostMs: number | undefined;
-    const cancel = ticker.add(() => {
+    const cancel = this.#member.watches.onTick(() => {
       if (this.#isOver) return cancel();
       lostMs = this.#member.keepsUp ? undefined : (lostMs ?? clock.nowMs());
       if (lostMs !== undefined && clock.nowMs() - lostMs >= LEADERLESS_ELECTIONS * electionMs)

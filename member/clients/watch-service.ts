@@ -38,6 +38,7 @@ export class WatchService {
   readonly #wake = new Map<HubStream, () => void>();
   readonly #claim: Claim;
   #catchingUp = false;
+  readonly #tickListeners = new Set<() => void>();
   #stopped = false;
 
   constructor(options: WatchServiceOptions) {
@@ -117,6 +118,13 @@ export class WatchService {
   tick(): void {
     this.#hub.tick(this.#options.clock.nowMs());
     this.#settle();
+    for (const listener of this.#tickListeners) listener();
+  }
+
+  /** Calls `listener` at each of the member's ticks, until the returned function is called. */
+  onTick(listener: () => void): () => void {
+    this.#tickListeners.add(listener);
+    return () => void this.#tickListeners.delete(listener);
   }
 
   /** Wakes every stream for the last time. */

@@ -2,7 +2,7 @@ import { Backoff } from '../../base/backoff.ts';
 import { messageOf } from '../../base/error-message.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock, Connection, Network } from '../../io/interfaces.ts';
-import { every } from '../../io/timers.ts';
+import { Ticker } from '../../io/timers.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { FrameReader, framed } from './frames.ts';
@@ -13,7 +13,8 @@ export interface LinkOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: Random;
-  readonly electionMs: number;
+  /** The result of `createLinkChecks`. */
+  readonly checks: Ticker;
   /** Returns the `host:port` for the next attempt, or undefined if none is known. */
   readonly address: () => string | undefined;
   readonly hello: () => PeerHello;
@@ -24,6 +25,10 @@ export interface LinkOptions {
   /** Called when the connection or a connection attempt fails. If `wasOpen`, frames may have been lost. */
   readonly onDown: (reason: string, wasOpen: boolean) => void;
 }
+
+/** Returns the timer on which all links of a member look for silence. */
+export const createLinkChecks = (clock: Clock, electionMs: number): Ticker =>
+  new Ticker(clock, Math.max(PEER_LIMITS.leastCheckMs, electionMs / 2));
 
 /**
  * An outgoing connection to a peer. It reconnects indefinitely, exchanges hellos, and sends frames in order while it is
@@ -187,8 +192,7 @@ export class PeerLink {
 
   /** Gives up a silent connection. TCP would retransmit ever more rarely, and for minutes. */
   #watchSilence(connection: Connection): void {
-    const { clock, electionMs } = this.#options;
-    this.#cancelTimer = every(clock, Math.max(PEER_LIMITS.leastCheckMs, electionMs / 2), () => {
+    this.#cancelTimer = this.#options.checks.add(() => {
       if (++this.#silentChecks >= PEER_LIMITS.silentChecks) this.#abandon(connection, 'the peer does not respond');
       else if (this.#silentChecks >= PEER_LIMITS.pingChecks) this.#send([], 0);
     });

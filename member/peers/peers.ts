@@ -3,6 +3,7 @@ import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock, Network } from '../../io/interfaces.ts';
 import { hasExited } from '../../io/process-exit.ts';
+import type { Ticker } from '../../io/timers.ts';
 import { encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import type { Message } from '../../raft/types.ts';
 import { PEER_LIMITS } from '../limits.ts';
@@ -10,7 +11,7 @@ import { serveConnection } from './acceptor.ts';
 import { AppendEncoder } from './append-encoder.ts';
 import { NotSentError, PeerCalls, type PeerQuestion, type PeerResult } from './calls.ts';
 import { helloTo, hex, isJoining, isSameCluster, type PeerIdentity, refusalOf } from './hello.ts';
-import { PeerLink } from './link.ts';
+import { createLinkChecks, PeerLink } from './link.ts';
 import { fromWire, toWire } from './message-codec.ts';
 
 /** A peer's id and addresses. */
@@ -92,12 +93,14 @@ export class Peers {
   readonly #strangers = new Set<MemberId>();
   readonly #listeners: { readonly address: string; close(): Promise<void> }[] = [];
   readonly #appends = new AppendEncoder();
+  readonly #checks: Ticker;
   #closed = false;
   /** Bytes received by member. An entry is removed with the member's links. */
   readonly #received = new Map<bigint, number>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
+    this.#checks = createLinkChecks(options.clock, options.electionMs);
   }
 
   /** Listens for peers on an additional address and returns the bound `host:port`. Errors: NetworkError. */
@@ -285,7 +288,7 @@ export class Peers {
       network,
       clock,
       random,
-      electionMs: this.#options.electionMs,
+      checks: this.#checks,
       address: () => {
         address = nextAddress(route, this.#options.movedPeerHosts);
         return address;

@@ -9,7 +9,7 @@ import { Proposals } from '../../member/clients/proposals.ts';
 import { type AcceptorOptions, serveConnection } from '../../member/peers/acceptor.ts';
 import { FrameReader, framed } from '../../member/peers/frames.ts';
 import { helloTo, PEER_PROTOCOL_REVISION, type PeerIdentity } from '../../member/peers/hello.ts';
-import { PeerLink } from '../../member/peers/link.ts';
+import { createLinkChecks, PeerLink } from '../../member/peers/link.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../proto/gen/peer.ts';
 import { HandClock } from './hand-clock.ts';
@@ -60,7 +60,7 @@ for (const [format, isNew] of [
       network: { connect: async () => connection, listen: () => Promise.reject(new Error('nobody listens')) },
       clock: new HandClock(),
       random: new Random(() => 0),
-      electionMs: 1000,
+      checks: createLinkChecks(new HandClock(), 1000),
       address: () => 'there:1',
       hello: () => helloTo(identity(1n, 2), 2n),
       refusal: () => undefined,
@@ -157,7 +157,7 @@ for (const [name, format, frameBytes, bytesPerStep, expected] of [
       network: { connect: async () => near.connection, listen: () => Promise.reject(new Error('nobody listens')) },
       clock,
       random: new Random(() => 0),
-      electionMs: 1000,
+      checks: createLinkChecks(clock, 1000),
       onFrame: ignore,
       onOpen: ignore,
       address: () => 'there:1',

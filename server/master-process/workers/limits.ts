@@ -9,6 +9,8 @@ export const WORKER_LIMITS = {
   auto: { cores: 2, spareBytes: 1.5 * GIB, minQuotaBytes: 2 * GIB, maxWorkers: 4 },
   /** How often a worker exchanges its state with the dispatcher. */
   exchangeMs: 200,
+  /** It skips every second exchange while its thread is busy for less than this share, and no other has a heavy user. */
+  idleShare: 0.05,
   /**
    * A started worker is killed after so many missed heartbeats. That is much sooner than a single process, because
    * balancers find the master ready, and so leave the worker's clients waiting.

@@ -99,10 +99,14 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
   }
 
   async #keepExchanging(): Promise<never> {
+    const { exchangeMs, idleShare } = WORKER_LIMITS;
     for (;;) {
       this.#exchanged = this.#exchange();
       await this.#exchanged.catch(() => undefined);
-      await sleep(machineClock, WORKER_LIMITS.exchangeMs);
+      const before = performance.eventLoopUtilization();
+      await sleep(machineClock, exchangeMs);
+      const isIdle = performance.eventLoopUtilization(before).utilization < idleShare;
+      if (isIdle && this.#others.accounts.size === 0) await sleep(machineClock, exchangeMs);
     }
   }
 
