@@ -14,6 +14,7 @@ import { benchFork, FORK_HELP } from './fork/main.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
 import { growthTable } from './growth/table.ts';
 import { benchHeadline, HEADLINE_HELP } from './headline/main.ts';
+import { benchIdle, IDLE_HELP } from './installed/idle.ts';
 import { benchMasterLoss, MASTER_LOSS_HELP } from './installed/master-loss.ts';
 import { benchSecrets, SECRETS_HELP } from './installed/secrets.ts';
 import { benchKube, KUBE_HELP } from './kube/main.ts';
@@ -107,6 +108,7 @@ const COMMANDS = new Map([
   ['failover', { help: FAILOVER_HELP, run: benchFailover }],
   ['fork', { help: FORK_HELP, run: benchFork }],
   ['headline', { help: HEADLINE_HELP, run: benchHeadline }],
+  ['idle', { help: IDLE_HELP, run: benchIdle }],
   ['kube', { help: KUBE_HELP, run: benchKube }],
   ['latency', { help: LATENCY_HELP, run: benchLatency }],
   ['master-loss', { help: MASTER_LOSS_HELP, run: benchMasterLoss }],

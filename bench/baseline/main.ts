@@ -1,7 +1,6 @@
-import { rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
 import { KEELSON } from '../../test/kit/cluster.ts';
 import { commitIn, machineText, stampOf, thisMachine } from '../report/machine.ts';
+import { removeCodeCaches } from './builds.ts';
 import { GROUPS } from './groups.ts';
 import { help, optionsOf } from './options.ts';
 import { Pairs } from './pairs.ts';
@@ -28,7 +27,3 @@ export async function benchBaseline(args: readonly string[]): Promise<number> {
   }
   return pairs.report().worse === 0 ? 0 : 1;
 }
-
-/** A code cache has the functions that its first process ran, so those of earlier runs could favor one build. */
-const removeCodeCaches = (program: string): Promise<void> =>
-  rm(join(dirname(program), '..', 'bundle', 'caches'), { recursive: true, force: true });

@@ -1,6 +1,5 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { checkNames, parseFlags, positives, UsageError } from '../flags.ts';
+import { programIn } from './builds.ts';
 
 export interface Options {
   /** The folder of the other build, and its command line. */
@@ -41,8 +40,7 @@ export function optionsOf(args: readonly string[], groups: Groups): Options {
   const { values, positionals } = parseFlags(args, FLAGS, 'any');
   const [checkout, ...named] = positionals;
   if (checkout === undefined) throw new UsageError('name the checkout to compare with');
-  const baseline = resolve(checkout, 'dist', 'cli', 'main.js');
-  if (!existsSync(baseline)) throw new UsageError(`${checkout} has no build: run "npm run build" there`);
+  const baseline = programIn(checkout);
   const all = Object.values(groups).flatMap(({ names }) => names);
   const names = named.length === 0 ? all : named.flatMap((name) => groups[name]?.names ?? name);
   checkNames(names, all);

@@ -25,10 +25,15 @@ export async function withSite<T>(
     readonly processes: number;
     readonly hasArchive: boolean;
     readonly flags?: readonly string[];
+    /** The `cli/main.js` of another build. */
+    readonly program?: string;
+    /** Called when a master is ready. The others join after the call for the first. */
+    readonly onReady?: (master: Machine) => Promise<void>;
   },
   use: (site: Site) => Promise<T>,
 ): Promise<T> {
   const { path, remove } = await temporaryFolder();
+  const { program, onReady } = options;
   const flags = [
     `--apiserver-workers=${options.processes}`,
     '--shutdown-delay-duration=2s',
@@ -36,7 +41,7 @@ export async function withSite<T>(
     ...(options.flags ?? []),
   ];
   const create = (name: string): Promise<Machine> =>
-    Machine.onLoopback(join(path, name), { flags: [...flags, `--name=${name}`], env: PROCESS_SETTINGS });
+    Machine.onLoopback(join(path, name), { flags: [...flags, `--name=${name}`], env: PROCESS_SETTINGS, program });
   const founder = await create('m0');
   const machines: [Machine, ...Machine[]] = [founder];
   while (machines.length < options.masters) machines.push(await create(`m${machines.length}`));
@@ -44,7 +49,8 @@ export async function withSite<T>(
   try {
     const settings = Object.entries(SETTINGS).map(([name, value]) => `--${name}=${value}`);
     await startMasters([founder], [...settings, ...(options.hasArchive ? await createArchive(path) : [])]);
-    await Promise.all(machines.slice(1).map((machine) => machine.start(machine.argsWith(founder))));
+    await onReady?.(founder);
+    await Promise.all(machines.slice(1).map((each) => each.start(each.argsWith(founder)).then(() => onReady?.(each))));
     return await use({ machines, nodes });
   } finally {
     nodes.close();

@@ -171,8 +171,12 @@ export const joinArgs = (text: string): readonly string[] =>
   /keelson (server --join .*)/.exec(text)?.[1]?.split(' ') ?? [];
 
 /** Starts `keelson balance` on a free loopback port of `host`, and waits until it has found every server ready. */
-export async function startBalancer(host: Host, urls: readonly string[]): Promise<Running & { readonly url: string }> {
-  const balancer = host.start(process.execPath, [KEELSON, 'balance', '--listen=127.0.0.1:0', `--servers=${urls}`]);
+export async function startBalancer(
+  host: Host,
+  urls: readonly string[],
+  program = KEELSON,
+): Promise<Running & { readonly url: string }> {
+  const balancer = host.start(process.execPath, [program, 'balance', '--listen=127.0.0.1:0', `--servers=${urls}`]);
   try {
     await balancer.waitFor(new RegExp(`(?:API server is ready[^]*){${urls.length}}`), WAIT.timeoutMs);
   } catch (error) {
