@@ -21,7 +21,7 @@ export async function launch(given: readonly string[], script = 'keelson'): Prom
   if (name === 'member-program') loadBuiltIns();
   // A restore, like a member, passes many buffers through a small heap.
   if (name === 'member-program' || args[0] === 'backup') setCollector();
-  const program = openBundle(name, args[0]) ?? (await MODULES[name]());
+  const program = openBundle(name, { args }) ?? (await MODULES[name]());
   const code = await program.main(args, calledAs);
   if (calledAs !== 'etcd' && !SERVERS.includes(args[0] ?? '')) await flushOutput();
   return code;

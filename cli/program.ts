@@ -39,11 +39,14 @@ import { versionCommand } from './commands/version.ts';
  * here.
  */
 export function main(args: readonly string[]): Promise<number> {
-  return runCommandLine(args, addCommands);
+  return runCommandLine(args, (program, exit) => addCommands(program, exit, args[0]));
 }
 
-/** Registers all commands, which report their exit codes through `exit`. */
-export function addCommands(program: Command, exit: (code: number) => void): void {
+/**
+ * Registers the commands, which report their exit codes through `exit`. If `named` is one that does not need the others,
+ * it registers only that, because building them all takes longer than most commands run.
+ */
+export function addCommands(program: Command, exit: (code: number) => void, named = ''): void {
   program.description('A highly available Kubernetes control plane and a replacement for etcd.').addHelpText(
     'after',
     `
@@ -57,54 +60,71 @@ Examples:
   );
   if (process.platform === 'linux' && process.getuid?.() === 0)
     program.hook('preAction', async (_, command) => (await import('./sudo/enter.ts')).enterCommand(command));
-  for (const [heading, commands] of Object.entries(commandGroups(program, exit)))
-    for (const command of commands) program.addCommand(command.helpGroup(heading));
+  const all = Object.entries(commandGroups(program, exit)).flatMap(([heading, commands]) =>
+    Object.entries(commands).map(([name, create]) => ({ heading, name, create })),
+  );
+  const only = all.find(({ name }) => name === named && name !== 'completion');
+  for (const { heading, create } of only === undefined ? all : [only]) program.addCommand(create().helpGroup(heading));
   program.addHelpCommand(
     new Command('help').argument('[command]').description('show help for a command').helpGroup('Other:'),
   );
 }
 
-/** Returns the commands by their headings in --help, which are those of the manual's index. */
-function commandGroups(program: Command, exit: (code: number) => void): Readonly<Record<string, readonly Command[]>> {
+/** Returns the commands' constructors by their headings in --help, which are those of the manual's index. */
+function commandGroups(
+  program: Command,
+  exit: (code: number) => void,
+): Readonly<Record<string, Readonly<Record<string, () => Command>>>> {
   return {
-    'Run a control plane:': [
-      setupCommand(exit),
-      serverCommand(exit),
-      balanceCommand(exit),
-      statusCommand(exit),
-      checkCommand(exit),
-      topCommand(),
-      consoleCommand(exit),
-      configCommand(exit),
-      upgradeCommand(exit),
-    ],
-    'Back up and recover:': [
-      backupCommand(exit),
-      snapshotCommand(),
-      historyCommand(),
-      diffCommand(),
-      undeleteCommand(exit),
-      revertCommand(exit),
-      clusterCommand(),
-      controllersCommand(),
-    ],
-    'Test your programs:': [
-      upCommand(exit),
-      downCommand(),
-      forkCommand(exit),
-      chaosCommand(exit).addCommand(injectCommand()),
-      envtestCommand(),
-      testClusterCommand(),
-    ],
-    'Replace etcd or kube-apiserver:': [
-      memberCommand(),
-      apiServerCommand(exit, async (given) => (await import('./run/apiserver-process.ts')).runApiServerProcess(given)),
-      takeoverCommand(),
-      adoptCommand(exit),
-      checkStoreCommand(exit),
-    ],
-    'Secure a cluster:': [kubeconfigCommand(), tokenCommand(), certsCommand(), secretsCommand()],
-    'Other:': [completionCommand(() => program), versionCommand()],
+    'Run a control plane:': {
+      setup: () => setupCommand(exit),
+      server: () => serverCommand(exit),
+      balance: () => balanceCommand(exit),
+      status: () => statusCommand(exit),
+      check: () => checkCommand(exit),
+      top: () => topCommand(),
+      console: () => consoleCommand(exit),
+      config: () => configCommand(exit),
+      upgrade: () => upgradeCommand(exit),
+    },
+    'Back up and recover:': {
+      backup: () => backupCommand(exit),
+      snapshot: () => snapshotCommand(),
+      history: () => historyCommand(),
+      diff: () => diffCommand(),
+      undelete: () => undeleteCommand(exit),
+      revert: () => revertCommand(exit),
+      cluster: () => clusterCommand(),
+      controllers: () => controllersCommand(),
+    },
+    'Test your programs:': {
+      up: () => upCommand(exit),
+      down: () => downCommand(),
+      fork: () => forkCommand(exit),
+      chaos: () => chaosCommand(exit).addCommand(injectCommand()),
+      envtest: () => envtestCommand(),
+      'test-cluster': () => testClusterCommand(),
+    },
+    'Replace etcd or kube-apiserver:': {
+      member: () => memberCommand(),
+      apiserver: () =>
+        apiServerCommand(exit, async (given) =>
+          (await import('./run/apiserver-process.ts')).runApiServerProcess(given),
+        ),
+      takeover: () => takeoverCommand(),
+      adopt: () => adoptCommand(exit),
+      'check-store': () => checkStoreCommand(exit),
+    },
+    'Secure a cluster:': {
+      kubeconfig: () => kubeconfigCommand(),
+      token: () => tokenCommand(),
+      certs: () => certsCommand(),
+      secrets: () => secretsCommand(),
+    },
+    'Other:': {
+      completion: () => completionCommand(() => program),
+      version: () => versionCommand(),
+    },
   };
 }
 

@@ -29,6 +29,9 @@ const AWS_PROVIDERS =
 /** Packages that are loaded from node_modules: three that few processes need, and the optional add-ons of `ws`. */
 const EXTERNAL = ['fastify', '@grpc/grpc-js', 'protobufjs', 'bufferutil', 'utf-8-validate'];
 
+/** The load of a package on first use. In a bundle, its code comes from the code cache too. */
+const LAZY_PACKAGE = /createRequire\(import\.meta\.url\)\(("yaml")\)/g;
+
 /** Replacements for `import.meta.url`, which resolve at run time. */
 const URL_HELPERS = `
 const urlOfOwn=(path)=>require('node:url').pathToFileURL(require('node:path').join(directory,path)).href;
@@ -201,8 +204,11 @@ function editing(directory) {
       onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
         const own = relative(directory, path).replaceAll('\\', '/');
         const code = readFileSync(path, 'utf8');
-        if (!isOfPackage(own))
-          return { contents: code.replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`), loader: 'js' };
+        if (!isOfPackage(own)) {
+          const withPackages = code.replaceAll(LAZY_PACKAGE, 'require($1)');
+          const contents = withPackages.replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`);
+          return { contents, loader: 'js' };
+        }
         const found = PACKAGE_EDITS.find(({ file }) => file.test(own));
         if (found === undefined) return undefined;
         return { contents: found.edit(code), loader: 'js' };

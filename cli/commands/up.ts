@@ -14,6 +14,7 @@ import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { assertCanListen, checkDirectory } from '../../server/process/preflight.ts';
+import { noteStarted } from '../../server/process/started.ts';
 import { startComponents } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import type { LocalCluster } from '../up/cluster.ts';
@@ -189,6 +190,7 @@ async function run(
         say(`warning: ${line}`);
     }
     process.stdout.write(welcome(running, dataDir, (Date.now() - startedMs) / 1000, { isDetached }));
+    noteStarted();
     // Start the console last, so that it does not delay the cluster.
     if (consolePort !== undefined)
       opening = import('../up/console.ts').then(({ openConsole }) =>

@@ -5,6 +5,7 @@ import type { WorkloadSettings } from '../../workloads/workloads.ts';
 import { machineClock } from '../process/machine.ts';
 import { MemoryMonitor } from '../process/memory-monitor.ts';
 import { attachToParent, FIRST_PIPE } from '../process/part-process.ts';
+import { noteStarted } from '../process/started.ts';
 import { openPort } from './port.ts';
 import { PipeTracer } from './trace.ts';
 
@@ -15,12 +16,13 @@ export function serveParent(
   attachToParent('controllers');
   // Node writes a CPU profile only at a normal exit.
   process.once('SIGUSR2', () => process.exit());
-  process.once('message', (settings: WorkloadSettings) =>
+  process.once('message', (settings: WorkloadSettings) => {
     runGuest(openPort(process, new MemoryMonitor()), {
       extension: { controllers: (client) => create(settings, client) },
       clock: machineClock,
       random: nodeRandom,
       tracer: new PipeTracer(FIRST_PIPE),
-    }),
-  );
+    });
+    noteStarted();
+  });
 }

@@ -3,6 +3,5 @@ import { clearHeapFlag } from '../../io/node/collector.ts';
 import { openBundle } from '../process/bundle.ts';
 
 clearHeapFlag();
-const program =
-  openBundle<{ main(): void }>('workloads-program', undefined) ?? (await import('./workloads-program.ts'));
+const program = openBundle<{ main(): void }>('workloads-program') ?? (await import('./workloads-program.ts'));
 program.main();

@@ -3,7 +3,6 @@ import { clearHeapFlag } from '../../io/node/collector.ts';
 import { openBundle } from '../process/bundle.ts';
 
 clearHeapFlag();
-const program =
-  openBundle<{ main(): Promise<void> }>('apiserver-part', undefined) ?? (await import('./apiserver-program.ts'));
+const program = openBundle<{ main(): Promise<void> }>('apiserver-part') ?? (await import('./apiserver-program.ts'));
 await program.main();
 process.exit(0);

@@ -7,6 +7,7 @@ import { Components } from '../components.ts';
 import type { Assignment, ServerReport } from '../master/run/runtime.ts';
 import { causeOf } from '../process/ending.ts';
 import { attachToParent, sendHeartbeats } from '../process/part-process.ts';
+import { noteStarted } from '../process/started.ts';
 
 /** The master's answer to each heartbeat. It is also sent when `silent` changes. */
 export interface MemberState {
@@ -31,6 +32,7 @@ export async function runAssigned(
     if (version !== VERSION)
       throw new ExitError(EXIT.failure, `Keelson ${VERSION} is installed, but ${version} runs: restart this master`);
     await serve(assignment, components);
+    noteStarted();
   };
   process.on('message', (message: Assignment | MemberState) => {
     if ('settings' in message)

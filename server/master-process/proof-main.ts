@@ -10,5 +10,5 @@ try {
   // The master's priority is lower already, or a sandbox denies the call.
 }
 clearHeapFlag();
-const program = openBundle<{ main(): void }>('proof-program', undefined) ?? (await import('./proof-program.ts'));
+const program = openBundle<{ main(): void }>('proof-program') ?? (await import('./proof-program.ts'));
 program.main();

@@ -17,6 +17,7 @@ import { evaluateDrill } from '../master/backup/verdict.ts';
 import { pathsOf } from '../master/state/directory.ts';
 import { readCopy } from '../master/state/settings/copy.ts';
 import { attachToParent } from '../process/part-process.ts';
+import { noteFinished } from '../process/started.ts';
 
 /** The response, after which the master kills the process. */
 export type Report = Verdict | { readonly obstacle: string };
@@ -24,7 +25,10 @@ export type Report = Verdict | { readonly obstacle: string };
 /** Runs one drill for the parent process. */
 export function main(): void {
   attachToParent('backup proof', { oom: 'first' });
-  const send = (report: Report): unknown => process.send?.({ report, requests: REQUESTS });
+  const send = (report: Report): void => {
+    if ('ok' in report) noteFinished();
+    process.send?.({ report, requests: REQUESTS });
+  };
   process.once('message', (assignment: ProofAssignment) =>
     Promise.race([enforceBudget(assignment), prove(assignment)]).then(send, (error: unknown) =>
       send({ obstacle: messageOf(error) }),

@@ -1,12 +1,10 @@
 import { channel } from 'node:diagnostics_channel';
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname } from 'node:path';
-import { setTimeout } from 'node:timers';
 import { fileURLToPath } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
-import { crc32 } from 'node:zlib';
+import { extendCache, readCache, writeCache } from './code-cache.ts';
 
 /** The exports that a program's module and its bundle have in common. */
 export interface Program {
@@ -43,13 +41,8 @@ const CACHES = `${DIRECTORY}caches/`;
 /** The caches of a package that includes its Node. Only the package's build writes them. */
 const PRECOMPILED = `${DIRECTORY}precompiled/`;
 /** Commands that start often enough for a cache of their own; the others share one. */
-const COMMANDS: readonly (string | undefined)[] = ['server', 'up', 'balance'];
-/** Time after which a process is assumed to have run all of its startup code. */
-const SETTLED_MS = 2000;
-/** Each Node version and each set of V8 flags needs its own cache. */
-const MAX_CACHES = 32;
-/** A little-endian CRC-32. It follows the code, because V8 copies code that is not word-aligned. */
-const CHECKSUM_BYTES = 4;
+const COMMANDS = ['server', 'up', 'balance'];
+const HELP = ['--help', '-h', '--version', 'help'];
 /** The first bytes of a bundle: `//` and the digest of the rest. */
 const HEAD_BYTES = 18;
 
@@ -57,18 +50,16 @@ const HEAD_BYTES = 18;
  * Loads the program from a single file with V8's code cache from an earlier run or from the package, which halves the
  * startup time. Returns undefined if no bundle can be read, if KEELSON_NO_BUNDLE is set, or under a profiler or
  * debugger, which need the original files. The cache is stored next to the bundle; an unwritable, unreadable or foreign
- * cache only costs time.
- * `started` resolves when a short-lived process has run its startup code.
+ * cache only costs time. `args` is the command line, if the program has one.
  */
 export function openBundle<T = Program>(
   name: BundleName,
-  command: string | undefined,
-  { started, surroundings }: { readonly started?: Promise<void>; readonly surroundings?: Surroundings } = {},
+  { args = [], surroundings }: { readonly args?: readonly string[]; readonly surroundings?: Surroundings } = {},
 ): T | undefined {
   const path = `${DIRECTORY}${name}.cjs`;
   const source = wantsModules(name) ? undefined : readSource(path);
   if (source === undefined) return undefined;
-  const script = compile(source, path, COMMANDS.includes(command) ? `${name}-${command}` : name, started);
+  const script = compile(source, path, name, args);
   const require = createRequire(path);
   const module: { exports: T | undefined } = { exports: undefined };
   const load = Object.assign((id: string): unknown => surroundings?.modules.get(id) ?? require(id), require);
@@ -76,29 +67,32 @@ export function openBundle<T = Program>(
   return module.exports;
 }
 
-/**
- * Reads synchronously, so that the next minor collection frees the buffers. An idle process may never reach a full
- * one.
- */
-function compile(source: string, path: string, cacheName: string, started: Promise<void> | undefined): Script {
+function compile(source: string, path: string, name: BundleName, args: readonly string[]): Script {
+  const command = commandOf(args);
+  const cacheName = COMMANDS.includes(command) ? `${name}-${command}` : name;
   // The name includes the bundle's digest, because V8 checks only the length of the source.
   const file = `${cacheName}-${source.slice(2, HEAD_BYTES)}`;
   const localPath = `${CACHES}${file}-${cachedDataVersionTag().toString(16)}`;
   // That tag may depend on the processor's features, unlike the bytecode. V8 itself checks its version and flags.
   const precompiledPath = `${PRECOMPILED}${file}`;
   const local = readCache(localPath);
-  const cachedData = local ?? readCache(precompiledPath);
+  const cachedData = (local ?? readCache(precompiledPath))?.code;
   const script = new Script(source, { filename: path, ...(cachedData !== undefined && { cachedData }) });
   const isAccepted = cachedData !== undefined && script.cachedDataRejected !== true;
-  if (!isAccepted) keepCode(script, localPath, started);
   const offered = local === undefined ? 'precompiled' : 'local';
+  // Printing the help runs little of a command's code.
+  if (!(isAccepted && offered === 'precompiled') && !args.some((word) => HELP.includes(word)))
+    extendCache(script, { path: localPath, command, runs: isAccepted ? (local?.runs ?? []) : [] });
   channel('keelson:bundle').publish({
     name: cacheName,
     cache: isAccepted ? offered : 'none',
-    savePrecompiled: () => writeCache(precompiledPath, script.createCachedData()),
+    savePrecompiled: () => writeCache(precompiledPath, script),
   } satisfies CompiledBundle);
   return script;
 }
+
+/** Returns the first word if it can be a command. Nothing else of a command line is stored. */
+const commandOf = ([word = '']: readonly string[]): string => (/^[a-z][a-z-]{0,20}$/.test(word) ? word : 'main');
 
 function wantsModules(name: BundleName): boolean {
   if (process.env['KEELSON_NO_BUNDLE'] !== undefined) return true;
@@ -112,41 +106,5 @@ function readSource(path: string): string | undefined {
     return readFileSync(path, 'latin1');
   } catch {
     return undefined;
-  }
-}
-
-function readCache(path: string): Buffer | undefined {
-  try {
-    const file = readFileSync(path);
-    const end = file.length - CHECKSUM_BYTES;
-    const code = file.subarray(0, end);
-    return crc32(code) === file.readUInt32LE(end) ? code : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** Saves the code cache, unless the process exits before it has run its startup code. */
-function keepCode(script: Script, path: string, started: Promise<void> | undefined): void {
-  let isKept = false;
-  const keep = (): void => {
-    if (!isKept) writeCache(path, script.createCachedData());
-    isKept = true;
-  };
-  setTimeout(keep, SETTLED_MS).unref();
-  void started?.then(() => process.once('exit', keep));
-}
-
-function writeCache(path: string, code: Buffer): void {
-  try {
-    mkdirSync(dirname(path), { recursive: true });
-    if (readdirSync(dirname(path)).length >= MAX_CACHES) return;
-    const checksum = Buffer.alloc(CHECKSUM_BYTES);
-    checksum.writeUInt32LE(crc32(code));
-    const scratch = `${path}.${process.pid}`;
-    writeFileSync(scratch, Buffer.concat([code, checksum]));
-    renameSync(scratch, path);
-  } catch {
-    // The directory is read-only or full; the next start compiles again.
   }
 }

@@ -4,6 +4,7 @@ import type { OperatorAction } from '../../config/error-class.ts';
 import { ExitError } from '../../config/usage-error.ts';
 import { leaveBlockedCalls } from './blocked-calls.ts';
 import type { Logger } from './log.ts';
+import { noteStarted } from './started.ts';
 import { serviceManager } from './systemd.ts';
 
 /** How long a process may take to stop before it exits anyway. */
@@ -61,7 +62,10 @@ export async function runUntilStopped(stop: () => Promise<void>, options: Servic
   const endedNode = describeEndedNode(process.version, Date.now());
   if (endedNode !== undefined) logger.warn({}, endedNode);
   const systemd = serviceManager(process.env[SUPERVISED] === undefined ? process.env : {}, logger);
-  void (options.ready ?? Promise.resolve()).then(() => systemd.ready());
+  void (options.ready ?? Promise.resolve()).then(() => {
+    systemd.ready();
+    noteStarted();
+  });
   if (process.env['NOTIFY_SOCKET'] !== undefined) process.on('SIGHUP', () => systemd.reloaded());
   const why = await Promise.race([asked(options.interrupted), options.ended ?? new Promise<never>(() => {})]);
   const log = why.code === 0 ? logger.info.bind(logger) : logger.error.bind(logger);

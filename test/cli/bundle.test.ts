@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { readCache } from '../../server/process/code-cache.ts';
 import { startKeelson } from '../kit/etcd.ts';
 import { poll } from '../kit/wait.ts';
 
@@ -28,6 +29,8 @@ before(async () => {
       'cli/launch',
       'cli/flags-file',
       'server/process/bundle',
+      'server/process/code-cache',
+      'server/process/started',
       'server/controllers/main',
       'io/node/collector',
     ].map((name) => `dist/${name}.js`),
@@ -59,7 +62,7 @@ test('every bundled package has its license in the notices', async () => {
   const [code, notices] = await Promise.all([read('program.cjs'), read('THIRD-PARTY-NOTICES.txt')]);
   const bundled = code.matchAll(/"\.\.\/[^"]*?\/node_modules\/((?:@[\w-]+\/)?[\w.-]+)\//g);
   const names = new Set([...bundled].map(([, name]) => name));
-  assert.ok(names.has('pino') && names.has('ws'));
+  assert.ok(names.has('pino') && names.has('ws') && names.has('yaml'));
   for (const name of names) assert.match(notices, new RegExp(`^${name} \\d.*\\n=+\\n\\n\\S`, 'm'));
 });
 
@@ -126,6 +129,22 @@ test(
   },
 );
 
+test('a short command adds its code to the cache in its first three successful runs', TIMEOUT, async () => {
+  const runsAfter = async (...args: readonly string[]): Promise<string | undefined> => {
+    await run(main(), args);
+    const name = (await readdir(caches()).catch(() => [])).find((each) => /^program-[0-9a-f]+-[0-9a-f]+$/.test(each));
+    return name && readCache(join(caches(), name))?.runs.join();
+  };
+  await rm(caches(), { recursive: true, force: true });
+  assert.equal(await runsAfter('version', '--help'), undefined);
+  assert.equal(await runsAfter('version', '--nonsense'), undefined);
+  assert.equal(await runsAfter('version'), 'version');
+  assert.equal(await runsAfter('completion', 'bash'), 'version,completion');
+  await runsAfter('version');
+  assert.equal(await runsAfter('version'), 'version,completion,version,version');
+  assert.equal(await runsAfter('version'), 'version,completion,version,version');
+});
+
 test('a program that ends soon after it had a cluster keeps the compiled code, too', TIMEOUT, async () => {
   await mkdir(join(folder, 'dist', 'embed'), { recursive: true });
   for (const file of ['dist/embed/index.js', 'dist/embed/real-time.js']) await cp(join(ROOT, file), join(folder, file));
@@ -163,7 +182,7 @@ test('a bundle that cannot be read counts as missing', TIMEOUT, async () => {
   const dist = join(folder, 'unreadable');
   // Permissions would not stop root, but nobody can read a directory as a file.
   await mkdir(join(dist, 'bundle', 'program.cjs'), { recursive: true });
-  await cp(join(ROOT, 'dist', 'server', 'process', 'bundle.js'), join(dist, 'server', 'process', 'bundle.js'));
+  await cp(join(folder, 'dist', 'server', 'process'), join(dist, 'server', 'process'), { recursive: true });
   const script = join(dist, 'open.mjs');
   await writeFile(
     script,

@@ -12,3 +12,14 @@ test('COMMAND_NAMES lists exactly the commands of the program', () => {
   addCommands(program, () => undefined);
   assert.deepEqual(leavesOf(program).toSorted(), COMMAND_NAMES.toSorted());
 });
+
+test('a named command is registered alone, except the one that describes the others', () => {
+  const namesWith = (named?: string): readonly string[] => {
+    const program = new Command('keelson');
+    addCommands(program, () => undefined, named);
+    return program.commands.map((each) => each.name());
+  };
+  const all = namesWith();
+  for (const name of all) assert.deepEqual(namesWith(name), name === 'completion' ? all : [name]);
+  for (const word of ['help', '--help', 'statsu', 'constructor']) assert.deepEqual(namesWith(word), all);
+});

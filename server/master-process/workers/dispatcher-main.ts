@@ -5,6 +5,6 @@ import { openBundle } from '../../process/bundle.ts';
 
 clearHeapFlag();
 const program =
-  openBundle<{ main(): Promise<void> }>('dispatcher-program', undefined) ?? (await import('./dispatcher-program.ts'));
+  openBundle<{ main(): Promise<void> }>('dispatcher-program') ?? (await import('./dispatcher-program.ts'));
 await program.main();
 process.exit(0);
