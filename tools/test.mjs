@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { buildBundles, buildModules, waitForEdit } from './build.mjs';
-import { readCosts, recordCosts } from './test/costs.mjs';
+import { costRecorder, readCosts } from './test/costs.mjs';
 import { mayRunBundle } from './test/dependencies.mjs';
 import { cleanEnvironment, fetchClients } from './test/environment.mjs';
 import { runJob } from './test/job.mjs';
 import { parseOptions, selectFiles } from './test/options.mjs';
 import { isConformance, planJobs } from './test/plan.mjs';
 import { runQueue } from './test/queue.mjs';
+import { repeatUnderLoad } from './test/repeat.mjs';
 import { Report } from './test/report.mjs';
 
 process.chdir(join(import.meta.dirname, '..'));
@@ -43,14 +44,20 @@ async function runFiles() {
   process.stdout.on('error', () => interruption.abort());
   const { signal } = interruption;
   const report = new Report(options, (text) => process.stdout.write(text));
+  const recordCost = costRecorder(options);
   /** @param {import('./test/plan.mjs').Job} job */
   const run = async (job) => {
     const outcome = await runJob(job, { ...options, signal, onResult: (result) => report.add(job, result) });
     if (signal.aborted) return void process.stderr.write(`keelson: stopped ${job.name}\n`);
     const hasPassed = report.end(job, outcome);
-    if (options.record && hasPassed) recordCosts(job, outcome);
+    if (options.isAsInCi && hasPassed) recordCost(job, outcome);
   };
-  await runQueue(planJobs(files, options), { costs: readCosts(), run, signal });
+  const runAll = () => runQueue(planJobs(files, options), { costs: readCosts(), run, signal });
+  const runAndCount = async () => {
+    await runAll();
+    if (!signal.aborted) report.endRun();
+  };
+  await (options.repeat === undefined ? runAll() : repeatUnderLoad(options.repeat, runAndCount, { signal }));
   const hasPassed = report.close();
   if (signal.aborted) process.stderr.write('keelson: interrupted; not all tests have run\n');
   process.exitCode = hasPassed && !signal.aborted ? 0 : 1;

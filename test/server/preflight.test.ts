@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
+import { run } from '../kit/process.ts';
 
 const PREFLIGHT = new URL('../../server/process/preflight.js', import.meta.url).href;
 const CHECK = `
@@ -26,4 +27,11 @@ test('members that start concurrently find free space under a parent that does n
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+});
+
+// A recursive mkdir of Node 20 never returns there, so the check gets a process that can be killed.
+test('a directory in /proc is rejected', { skip: process.platform !== 'linux' && 'needs Linux' }, async () => {
+  const program = `import('${PREFLIGHT}').then(({ checkDirectory }) => checkDirectory('data-dir', '/proc/none'))`;
+  const { stderr } = await run(process.execPath, ['--eval', program]);
+  assert.match(stderr, /--data-dir: cannot use \/proc\/none as a directory/);
 });

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 
-const { planJobs, SLOW, TIMED } = await import(new URL('../../../tools/test/plan.mjs', import.meta.url).href);
+const { NODE_SPECIFIC, planJobs, SLOW, TIMED } = await import(
+  new URL('../../../tools/test/plan.mjs', import.meta.url).href
+);
 const { parseOptions, selectFiles } = await import(new URL('../../../tools/test/options.mjs', import.meta.url).href);
 const { nextJob } = await import(new URL('../../../tools/test/queue.mjs', import.meta.url).href);
 
@@ -19,9 +21,15 @@ test('npm test and the acceptance run together run every file once, and so does 
 
 test('the lists of the plan name existing files', () => {
   assert.deepEqual(
-    [...SLOW, ...TIMED].filter((file) => !ALL.includes(file)),
+    [...NODE_SPECIFIC, ...SLOW, ...TIMED].filter((file) => !ALL.includes(file)),
     [],
   );
+});
+
+test('the files for the newest Node also run in npm test', () => {
+  assert.deepEqual(filesOf('--node-specific').sort(), NODE_SPECIFIC.toSorted());
+  const usual = filesOf();
+  for (const file of NODE_SPECIFIC) assert.ok(usual.includes(file), file);
 });
 
 test('a prefix selects slow files too, and a path selects one file', () => {

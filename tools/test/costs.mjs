@@ -1,18 +1,22 @@
 // Reads and writes test/costs.tsv, which has what each test process cost when it was last recorded.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import process from 'node:process';
 import { listTests } from './dependencies.mjs';
 import { isAcceptance, planJobs } from './plan.mjs';
 
+/** Has the same format, and the latest cost of each process that has passed in this checkout. */
+const MEASURED_PATH = '.cache/costs.tsv';
 const PATH = 'test/costs.tsv';
 /** With a sum of 7,200, `.ci/run` has taken 53 to 62 minutes on two cores; with 8,200 and no caches, 82. */
 const BUDGET_CPU_SECONDS = 7950;
 
+/** @typedef {import('./plan.mjs').Job} Job */
 /** `seconds` omits the waits for a free core. @typedef {{ seconds: number, cpuSeconds: number }} Cost */
 
 /** Returns the costs by the names of the jobs. @returns {Map<string, Cost>} */
-export function readCosts() {
-  const rows = readFileSync(PATH, 'utf8').trimEnd().split('\n').slice(1);
+export function readCosts(path = PATH) {
+  const rows = existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n').slice(1) : [];
   return new Map(
     rows.map((row) => {
       const [name = '', seconds, cpuSeconds] = row.split('\t');
@@ -22,22 +26,34 @@ export function readCosts() {
 }
 
 /**
- * Replaces a job's row if CI runs the same files as one job, and removes the rows of deleted files.
- * @param {import('./plan.mjs').Job} job @param {import('./job.mjs').Outcome} outcome
+ * Returns a function that writes a job's cost to .cache/costs.tsv, and with `record` to test/costs.tsv too.
+ * @param {{ record: boolean }} options
+ * @returns {(job: Job, outcome: import('./job.mjs').Outcome) => void}
  */
-export function recordCosts(job, { seconds, usage }) {
+export function costRecorder({ record }) {
   const jobs = planJobs(listTests());
-  if (usage === undefined) {
-    process.stderr.write(`keelson: ${job.name} was not recorded, because that needs root and cgroup2\n`);
-    return;
-  }
-  const costs = readCosts();
-  if (jobs.some(({ files }) => files.join() === job.files.join()))
-    costs.set(job.name, { seconds: seconds - usage.stalledSeconds, cpuSeconds: usage.cpuSeconds });
+  return (job, { seconds, usage }) => {
+    if (usage !== undefined) {
+      const cost = { seconds: seconds - usage.stalledSeconds, cpuSeconds: usage.cpuSeconds };
+      for (const path of record ? [MEASURED_PATH, PATH] : [MEASURED_PATH]) writeCost(path, job, { cost, jobs });
+    } else if (record)
+      process.stderr.write(`keelson: ${job.name} was not recorded, because that needs root and cgroup2\n`);
+  };
+}
+
+/**
+ * Replaces a job's row if one of CI's `jobs` has the same files, and removes the rows of deleted files.
+ * @param {string} path @param {Job} job @param {{ cost: Cost, jobs: Job[] }} options
+ */
+export function writeCost(path, job, { cost, jobs }) {
+  const costs = readCosts(path);
+  const same = jobs.find(({ files }) => files.join() === job.files.join());
+  if (same !== undefined) costs.set(same.name, cost);
   const rows = [...costs]
     .filter(([name]) => jobs.some((each) => each.name === name))
-    .map(([name, cost]) => `${name}\t${Math.ceil(cost.seconds)}\t${Math.ceil(cost.cpuSeconds)}\n`);
-  writeFileSync(PATH, `process\tseconds\tCPU seconds\n${rows.sort().join('')}`);
+    .map(([name, { seconds, cpuSeconds }]) => `${name}\t${Math.ceil(seconds)}\t${Math.ceil(cpuSeconds)}\n`);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, `process\tseconds\tCPU seconds\n${rows.sort().join('')}`);
 }
 
 /** Returns one line for each acceptance file without a row, and one if the sum exceeds the budget. */

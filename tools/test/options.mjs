@@ -2,8 +2,9 @@
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { affectedBy, changedSince, listTests } from './dependencies.mjs';
-import { filesNamed, isAcceptance, isConformance } from './plan.mjs';
+import { filesNamed, isAcceptance, isConformance, NODE_SPECIFIC } from './plan.mjs';
 
+const MAX_REPEATS = 1000;
 const FLAG = /** @type {const} */ ({ type: 'boolean', default: false });
 const OPTIONS = /** @type {const} */ ({
   acceptance: FLAG,
@@ -12,8 +13,10 @@ const OPTIONS = /** @type {const} */ ({
   list: FLAG,
   name: { type: 'string' },
   'no-skips': FLAG,
+  'node-specific': FLAG,
   record: FLAG,
   release: FLAG,
+  repeat: { type: 'string' },
   since: { type: 'string' },
   watch: FLAG,
 });
@@ -23,8 +26,20 @@ const OPTIONS = /** @type {const} */ ({
 /** Returns the options, or exits. @param {string[]} args */
 export function parseOptions(args) {
   // npm turns the options before `--` into variables.
-  for (const name of ['changed', 'isolate', 'list', 'name', 'record', 'release', 'since', 'watch'])
-    if (`npm_config_${name}` in process.env) reject(`npm has taken --${name}; put -- before it: npm test -- --${name}`);
+  for (const name of [
+    'changed',
+    'isolate',
+    'list',
+    'name',
+    'node-specific',
+    'record',
+    'release',
+    'repeat',
+    'since',
+    'watch',
+  ])
+    if (`npm_config_${name.replace('-', '_')}` in process.env)
+      reject(`npm has taken --${name}; put -- before it: npm test -- --${name}`);
   if (!/^\d+(?:,\d+)*$/.test(process.env['KEELSON_SEED'] ?? '1')) reject('KEELSON_SEED must be a whole number');
   try {
     const { values, positionals } = parseArgs({
@@ -33,9 +48,18 @@ export function parseOptions(args) {
       options: OPTIONS,
     });
     if (values.name !== undefined) RegExp(values.name);
-    if (values.record && (values.release || values.name !== undefined))
-      reject('--record measures whole files as CI runs them; omit --name and --release');
-    return { ...values, prefixes: positionals };
+    const repeat = values.repeat === undefined ? undefined : Number(values.repeat);
+    if (repeat !== undefined && !(Number.isInteger(repeat) && repeat >= 1 && repeat <= MAX_REPEATS))
+      reject(`--repeat must be a whole number from 1 to ${MAX_REPEATS}`);
+    const isAsInCi = !values.release && values.name === undefined && repeat === undefined;
+    if (values.record && !isAsInCi)
+      reject('--record measures whole files as CI runs them; omit --name, --release and --repeat');
+    return {
+      ...values,
+      repeat,
+      isAsInCi,
+      prefixes: [...positionals, ...(values['node-specific'] ? NODE_SPECIFIC.map((file) => `${file}.test.ts`) : [])],
+    };
   } catch (error) {
     return reject(`${/** @type {Error} */ (error).message.split('. ')[0]}; test/README.md lists the options`);
   }

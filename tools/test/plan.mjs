@@ -68,6 +68,15 @@ export const TIMED = [
   'silent-master',
   'status',
 ].map((name) => `conformance/${name}`);
+/** The files of `npm test` with a test for a bug or a change of a newer Node. CI runs them on the newest one too. */
+export const NODE_SPECIFIC = [
+  'apiserver/http/websocket',
+  'base/compare-bytes',
+  'io/collect-buffers',
+  'io/remove-tree',
+  'member/peers',
+  'rpc/websocket',
+];
 /** The files that only compute, and have no deadline in real time. They use the CPU time that the others leave. */
 const SIMULATED = /\/sim-[\w-]+$/;
 /** The files that boot several machines, which take half a core even while their test makes no progress. */
@@ -100,16 +109,18 @@ export function filesNamed(files, argument) {
 
 /**
  * Divides files into processes.
- * @param {string[]} files @param {{ isolate?: boolean, release?: boolean }} options @returns {Job[]}
+ * @param {string[]} files @param {{ isolate?: boolean, release?: boolean, repeat?: number | undefined }} options
+ * @returns {Job[]}
  */
-export function planJobs(files, { isolate = false, release = false } = {}) {
+export function planJobs(files, { isolate = false, release = false, repeat } = {}) {
   const own = files.filter((file) => isolate || isAcceptance(file) || OWN_PROCESS.test(file));
   /** @param {string} file @returns {Priority} */
   const priorityOf = (file) => {
     if (TIMED.includes(file) && release) return 'exclusive';
     if (MACHINES.test(file)) return 'machines';
     if (TIMED.includes(file)) return 'high';
-    return SIMULATED.test(file) ? 'low' : 'normal';
+    // The load of repeated runs leaves no CPU time.
+    return SIMULATED.test(file) && repeat === undefined ? 'low' : 'normal';
   };
   return [
     ...groupByModule(files.filter((file) => !own.includes(file))),

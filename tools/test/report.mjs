@@ -13,7 +13,9 @@ const COSTLIEST = 12;
 export class Report {
   #options;
   #print;
-  #counts = { pass: 0, skip: 0 };
+  #counts = { pass: 0, skip: 0, withoutRecordings: 0 };
+  /** The completed runs of `--repeat`, and the number of failures at the end of the last. */
+  #runs = { count: 0, failed: 0, failures: 0 };
   /** @type {{ name: string, cpuSeconds: number }[]} */
   #costs = [];
   /** @type {{ job: Job, files: string[], text: string }[]} */
@@ -35,10 +37,12 @@ export class Report {
     const title = (suite === undefined ? [job.name, ...names] : names.with(0, suite)).join(' > ');
     if (kind === 'fail') return this.#fail({ job, files, text: `${title}\n${indent(withSourceLines(text))}` });
     // Only recorded data that is not part of the project may be missing.
-    if (kind === 'skip' && this.#options['no-skips'] && !text.startsWith('no data:'))
+    if (kind === 'skip' && text.startsWith('no data:')) this.#counts.withoutRecordings++;
+    else if (kind === 'skip' && this.#options['no-skips'])
       return this.#fail({ job, files, text: `${title}\n${indent(`skipped despite --no-skips: ${text}`)}` });
     if (kind !== 'note') this.#counts[kind]++;
-    const isVerbose = this.#options.prefixes.length > 0 || this.#options.name !== undefined;
+    const { name, prefixes, repeat } = this.#options;
+    const isVerbose = (prefixes.length > 0 || name !== undefined) && repeat === undefined;
     if (kind !== 'pass' || isVerbose) this.#print(`${MARKS[kind]} ${title}: ${text}\n`);
   }
 
@@ -54,9 +58,17 @@ export class Report {
     return !hasFailed();
   }
 
+  /** Adds the end of one run of `--repeat`. */
+  endRun() {
+    const hasFailed = this.#failures.length > this.#runs.failures;
+    this.#runs.failures = this.#failures.length;
+    this.#runs.failed += Number(hasFailed);
+    this.#print(`run ${++this.#runs.count} of ${this.#options.repeat} ${hasFailed ? 'FAILED' : 'passed'}\n`);
+  }
+
   /** Prints the summary, and reports whether the run passed. */
   close() {
-    const { pass, skip } = this.#counts;
+    const { pass, skip, withoutRecordings } = this.#counts;
     const failed = this.#failures.length;
     this.#printCostliest();
     if (failed > 0) {
@@ -70,7 +82,12 @@ export class Report {
     }
     if (pass + skip + failed === 0) this.#print('keelson: no test has run\n');
     const cpuSeconds = this.#costs.reduce((sum, cost) => sum + cost.cpuSeconds, 0);
-    this.#print(`\n${times(process.uptime(), cpuSeconds)}\n${pass} passed, ${failed} failed, ${skip} skipped\n`);
+    this.#print(`\n${times(process.uptime(), cpuSeconds)}\n`);
+    if (this.#runs.count > 0) this.#print(`${this.#runs.failed} of ${this.#runs.count} runs under load failed\n`);
+    // .ci/run reads this line.
+    if (withoutRecordings > 0)
+      this.#print(`${withoutRecordings} skipped for lack of recordings; see contributing/verification.md\n`);
+    this.#print(`${pass} passed, ${failed} failed, ${skip} skipped\n`);
     return failed === 0 && pass + skip > 0;
   }
 
@@ -94,6 +111,7 @@ export class Report {
       ...(seed === undefined ? [] : [`KEELSON_SEED=${seed}`]),
       files.some(isConformance) ? 'npm run acceptance --' : 'npm test --',
       ...(this.#options.release ? ['--release'] : []),
+      ...(this.#options.repeat === undefined ? [] : [`--repeat ${this.#options.repeat}`]),
       ...(this.#options['no-skips'] ? ['--no-skips'] : []),
       ...files.map((file) => `test/${file}.test.ts`),
     ].join(' ');
