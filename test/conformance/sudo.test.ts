@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { statSync, writeFileSync } from 'node:fs';
+import { lstatSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { placeOf } from '../../cli/sudo/commands.ts';
@@ -8,7 +8,6 @@ import { COMMAND_NAMES, type CommandName } from '../../config/command-names.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { output, run } from '../kit/process.ts';
-import { soon } from '../kit/wait.ts';
 
 /** Root runs every command that concerns a master on one of another user, from a directory that only root may read. */
 
@@ -17,6 +16,28 @@ const folder = await temporaryFolder();
 const at = (name: string): string => join(folder.path, name);
 const shell = (script: string): string => execFileSync('sh', ['-ec', script], { cwd: folder.path, encoding: 'utf8' });
 const ARCHIVE = `--backup-url=file://${at('archive')} --backup-key-file=key`;
+
+/**
+ * Returns the paths below a directory that the service does not own. It omits those that the master deletes meanwhile;
+ * `find` fails at such a directory even with `-ignore_readdir_race`.
+ */
+function foreignFilesIn(directory: string): readonly string[] {
+  return namesIn(directory).flatMap((name) => {
+    const path = join(directory, name);
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (stats === undefined) return [];
+    return [...(stats.uid === SERVICE ? [] : [path]), ...(stats.isDirectory() ? foreignFilesIn(path) : [])];
+  });
+}
+
+function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+}
 
 /** The arguments, and the error if the command can only get as far as that on one master. */
 type Rows = Partial<Record<CommandName, readonly [args: string, error?: RegExp]>>;
@@ -68,9 +89,12 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
   let master: Machine;
   const sudo = (line: string) =>
     run(process.execPath, [master.program, ...line.trim().split(' ')], { cwd: at('root'), env, ...WAIT });
-  // A file that the master deletes during the search fails it. A wrong owner lasts.
-  const assertOwners = (): Promise<void> =>
-    soon('the owners', async () => assert.equal(shell(`find data archive ! -uid ${SERVICE}`), ''));
+  const assertOwners = (): void => {
+    for (const top of [at('data'), at('archive')]) {
+      assert.equal(statSync(top).uid, SERVICE, top);
+      assert.deepEqual(foreignFilesIn(top), []);
+    }
+  };
 
   function check(rows: Rows, prepare?: () => unknown): void {
     for (const [name, [args, error]] of Object.entries(rows))
@@ -79,7 +103,7 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
         const { code, stdout, stderr } = await sudo(`${name} ${args}`);
         assert.doesNotMatch(stderr, /EACCES|of root's files/);
         if (code !== 0) assert.match(stderr + stdout, error ?? /^$/);
-        await assertOwners();
+        assertOwners();
       });
   }
 
@@ -124,7 +148,7 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     assert.match((await sudo('status')).stderr, /of root's files/);
     assert.match((await sudo('config set backup-key-file=../data/soft/key')).stderr, /EACCES/);
     assert.equal(shell('rm data/soft data/hard; find root ! -uid 0'), '');
-    await assertOwners();
+    assertOwners();
   });
 
   check(WHILE_STOPPED, () => master.server?.stop());
@@ -139,6 +163,6 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     shell('rm -r data');
     await master.start(['server', '--restore=latest', ...ARCHIVE.replace('=key', `=${at('root/key')}`).split(' ')]);
     await output(sudo('backup now'));
-    await assertOwners();
+    assertOwners();
   });
 });
