@@ -6,7 +6,7 @@
 #   clients.sh --env    prints the variables that name each program
 # A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together. A released suite
 # fixes the versions of its packages, except that of Chromium. `PACKAGE=VERSION` rejects any other upstream version.
-# Debian deletes replaced packages from sid, so its rows name no patch version.
+# Debian deletes replaced packages from sid, so its rows name no patch version, and `locate` has substitutes for them.
 # shellcheck disable=SC2086,SC2116 # Lists of packages are split into words, and echo joins their lines.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -64,20 +64,42 @@ index() { # suite -> path of a file with each package's name, path and checksum,
   if [ ! -s "$file" ]; then
     echo "clients: reading the package index of $1" >&2
     curl -fsS --retry 3 -m 180 "$mirror/dists/$1/main/binary-$(dpkg --print-architecture)/Packages.xz" | xz -dc |
-      awk '/^Package: /{p=$2} /^Filename: /{f=$2} /^SHA256: /{s=$2} /^$/{print p, f, s} END{print p, f, s}' > "$file"
+      awk '/^Package: /{p=$2} /^Filename: /{f=$2} /^SHA256: /{s=$2} /^$/{print p, f, s} END{print p, f, s}' > "$file" || exit
   fi
   echo "$file"
 }
 
-unpack() { # folder suite package[=version]
+lookup() { # suite package[=version] -> the package's path and checksum, if the suite has that version
   local file path sum
-  file=$(index "$2")
-  read -r path sum < <(awk -v p="${3%=*}" '$1 == p {print $2, $3; exit}' "$file") || true
-  [ -n "${path:-}" ] || { echo "clients: $2 has no package $3" >&2; exit 1; }
-  if [[ $3 == *=* && $path != */"${3/=/_}"[.+~-]* ]]; then
-    echo "clients: $2 now has ${path##*/}; change $3 in test/conformance/clients.sh, and run the acceptance tests" >&2
-    exit 1
-  fi
+  file=$(index "$1") || exit
+  read -r path sum < <(awk -v p="${2%=*}" '$1 == p {print $2, $3; exit}' "$file") || return 0
+  if [[ $2 != *=* || $path == */"${2/=/_}"[.+~-]* ]]; then echo "$path $sum"; fi
+}
+
+# When sid has replaced a version, it comes from an older suite. If none has it, the tests get the newest version.
+locate() { # suite package[=version] -> the package's path and checksum
+  local suites=$1 suite found
+  [ "$1" != sid ] || suites='sid forky trixie'
+  for suite in $suites; do
+    found=$(lookup "$suite" "$2") || exit
+    [ -z "$found" ] || { echo "$found"; return; }
+  done
+  for suite in $suites; do
+    found=$(lookup "$suite" "${2%=*}") || exit
+    [ -n "$found" ] || continue
+    echo "clients: $suite now has ${found% *}; change $2 in test/conformance/clients.sh, and run the acceptance tests" >&2
+    [ "$1" = sid ] || exit 1
+    echo "$found"
+    return
+  done
+  echo "clients: $1 has no package $2" >&2
+  exit 1
+}
+
+unpack() { # folder suite package[=version]
+  local found path sum
+  found=$(locate "$2" "$3")
+  read -r path sum <<< "$found"
   echo "clients: fetching $path" >&2
   curl -fsS --retry 3 -m 300 "$mirror/$path" -o "$scratch/package.deb"
   echo "$sum  $scratch/package.deb" | sha256sum --quiet -c - >&2

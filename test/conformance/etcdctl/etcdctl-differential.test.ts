@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -32,14 +33,21 @@ const EARLIER: readonly Explained[] = [
     reason: 'etcd before 3.6 refuses with code Unknown and a text of its own; 3.6 as we do',
   },
 ];
+const COMPACTION: Explained = {
+  command: /^compaction 2 --user=alice/,
+  reason: 'etcd 3.4 and 3.5.16 let anybody compact; 3.5.30 only root',
+};
+/** clients.sh falls back to this release when no suite of Debian has a newer 3.5. */
+const isFallback = execFileSync(clientAt('etcd-new/usr/bin/etcd'), ['--version']).includes('Version: 3.5.16\n');
 const OF_35: readonly Explained[] = [
   ...EARLIER,
+  ...(isFallback ? [COMPACTION] : []),
   { command: /^auth status$/, reason: 'etcd 3.5 tells only root whether authentication is enabled; 3.7 tells anybody' },
 ];
 const OF_34: readonly Explained[] = [
   ...EARLIER,
   { command: /^alarm list -w json$/, reason: 'etcd 3.4 puts no header into the answer; 3.5 does' },
-  { command: /^compaction 2 --user=alice/, reason: 'etcd 3.4 lets anybody compact; later ones only root' },
+  COMPACTION,
 ];
 
 const GENERATIONS = [
