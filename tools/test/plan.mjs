@@ -84,7 +84,7 @@ const MACHINES = /^conformance\/machines\//;
 /** The files that measure or change the state of their process. */
 const OWN_PROCESS =
   /\/(?:after-collection|after-compaction|collect-buffers|process-metrics|server-sources|slab-pool|start-cluster|store-link|unread)$/;
-const MAX_GROUP_FILES = 30;
+const MAX_GROUP_FILES = 70;
 
 /** @typedef {'low' | 'normal' | 'high' | 'machines' | 'exclusive'} Priority */
 /** One process. @typedef {{ name: string, files: string[], priority: Priority }} Job */

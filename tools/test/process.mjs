@@ -2,7 +2,9 @@
 import module from 'node:module';
 import process from 'node:process';
 import { describe, test } from 'node:test';
+import tls from 'node:tls';
 import { pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import { PLACEHOLDER } from './reporter.mjs';
 
 const SUITE_TIMEOUT_MS = 300_000;
@@ -12,6 +14,11 @@ const [mode, ...files] = process.argv.splice(2);
 const isByName = process.execArgv.some((flag) => flag.startsWith('--test-name-pattern'));
 const load = (/** @type {string} */ file) => import(pathToFileURL(`dist/test/${file}.test.js`).href);
 
+// With inlining, optimizing takes a quarter of a shared process's CPU time, which short tests do not repay. Unlike an
+// argument of Node, this setting does not reach child processes.
+if (files.length > 1) setFlagsFromString('--no-turbo-inlining');
+// Node 20 takes the order of key exchanges from the machine's OpenSSL settings. P-384 doubles the cost of a handshake.
+if (process.versions.node.startsWith('20.')) Object.assign(tls, { DEFAULT_ECDH_CURVE: 'X25519:P-256:P-384:P-521' });
 // Node 20 has no such cache.
 /** @type {{ enableCompileCache?(folder: string): void }} */ (module).enableCompileCache?.('.cache/compiled');
 const { configureGlobal } = await import('fast-check');
