@@ -45,7 +45,7 @@ function lintShellScripts() {
   const scripts = readdirSync(root, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && !/^(\.|dist$|node_modules$)/.test(entry.name))
     .flatMap(({ name }) => readdirSync(join(root, name), { recursive: true }).map((path) => `${name}/${path}`))
-    .filter((path) => path.endsWith('.sh'));
+    .filter((path) => path.endsWith('.sh') || path.startsWith('test/conformance/systemd/bin/'));
   return run('shellcheck', '.ci/run', ...scripts);
 }
 
