@@ -18,6 +18,7 @@ fi
 module=test/conformance/go
 unformatted=$("$(bash "$module/go.sh" env GOROOT)/bin/gofmt" -l "$module" clients/go fault-suite/hook)
 [ -z "$unformatted" ] || { echo "run gofmt -w on: $unformatted" >&2; exit 1; }
-bash "$module/go.sh" build ./...
 # This module replaces keelson.test/keelson with clients/go, so both use the same compiled libraries.
 bash "$module/go.sh" vet ./... keelson.test/keelson
+# The hook belongs to no module. Named by its files, it gets the libraries of this one.
+bash "$module/go.sh" vet "$PWD"/fault-suite/hook/*.go
