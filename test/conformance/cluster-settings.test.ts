@@ -8,6 +8,7 @@ import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
 import { linkPrograms } from './doc-steps.ts';
+import { WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { ManualReader } from './manual-reader.ts';
 
 function runEtcdctl({ host, dataDir }: Machine, ...args: readonly string[]): Promise<string> {
@@ -48,7 +49,7 @@ test('masters share their settings, change them together, and are restored with 
 
   await t.test("a joining master receives the founder's settings and files", async () => {
     await writeFile(at('tokens.csv'), '\ufeffopen-sesame,ali,1\r\n');
-    const founded = await first.start(['server', '--init', `--token-auth-file=${at('tokens.csv')}`]);
+    const founded = await first.start(['server', '--init', WITHOUT_WORKLOADS, `--token-auth-file=${at('tokens.csv')}`]);
     await rm(at('tokens.csv'));
     await Promise.all([second, third].map((machine) => machine.start(joinArgs(founded))));
     assert.match(await whoIs(third), /ali/);
@@ -59,20 +60,6 @@ test('masters share their settings, change them together, and are restored with 
     assert.doesNotMatch(await runEtcdctl(first, 'get', '--prefix', '/keelson/'), /open-sesame/);
   });
 
-  await t.test('a flag is added and removed by restarting the masters in turn', async () => {
-    const flag = '--enable-admission-plugins=AlwaysPullImages';
-    await restart(first, flag);
-    const differs = async (): Promise<boolean> =>
-      /AlwaysPullImages +flag/.test((await third.keelson('config', 'diff')).stdout);
-    await eventually('the difference', differs, WAIT);
-    for (const machine of [second, third]) await restart(machine, flag);
-    await untilEqual();
-    for (const machine of masters) await restart(machine);
-    await untilEqual();
-    assert.deepEqual(await Promise.all(masters.map(pullsAlways)), [false, false, false]);
-    assert.match(await whoIs(first), /ali/, 'a flag that only the founder had stays');
-  });
-
   await t.test('a harmful flag stops the start, and no change begins while a master is down', async () => {
     await third.server?.stop();
     const { code, stderr } = await third.keelson('server', '--service-account-issuer=https://other.test');
@@ -81,7 +68,20 @@ test('masters share their settings, change them together, and are restored with 
     assert.match((await first.keelson('config', 'set', 'anonymous-auth=false')).stderr, /does not respond/);
     const diff = await first.keelson('config', 'diff');
     assert.deepEqual([diff.code, diff.stdout], [1, 'No difference was found, but the comparison is incomplete.\n']);
-    await third.start();
+  });
+
+  await t.test('a flag is added and removed by restarting the masters in turn', async () => {
+    const flag = '--enable-admission-plugins=AlwaysPullImages';
+    await restart(third, flag);
+    const differs = async (): Promise<boolean> =>
+      /AlwaysPullImages +flag/.test((await first.keelson('config', 'diff')).stdout);
+    await eventually('the difference', differs, WAIT);
+    for (const machine of [first, second]) await restart(machine, flag);
+    await untilEqual();
+    for (const machine of masters) await restart(machine);
+    await untilEqual();
+    assert.deepEqual(await Promise.all(masters.map(pullsAlways)), [false, false, false]);
+    assert.match(await whoIs(first), /ali/, 'a flag that only the founder had stays');
   });
 
   await t.test('a change that a master cannot start with is reverted', async () => {
