@@ -9,6 +9,7 @@ import { Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
 import { linkPrograms } from './doc-steps.ts';
+import { WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { ManualReader } from './manual-reader.ts';
 import { Load } from './masters-kit.ts';
 
@@ -17,7 +18,8 @@ import { Load } from './masters-kit.ts';
 const folder = await temporaryFolder();
 const network = await createNetwork(4);
 after(() => network.close().then(folder.remove));
-const all = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
+const options = { folder: folder.path, clients: network.outside, flags: [WITHOUT_WORKLOADS] };
+const all = network.hosts.map((host) => new Machine(host, options));
 for (const { home } of all) await mkdir(home);
 const [first, second, third, spare] = all as [Machine, Machine, Machine, Machine];
 const masters = [first, second, third];

@@ -8,6 +8,7 @@ import { createInstallation, SEVERAL_PROCESSES } from '../kit/installation.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
+import { WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { untilHealthy } from './master-status.ts';
 
 /** Returns to a time before a revocation and a rotation of the CAs. The tests build on each other. */
@@ -32,7 +33,7 @@ const issue = async (user: string) => writeFile(at(user), await keelson('kubecon
 let newCa = '';
 
 before(async () => {
-  await installation.start([master]);
+  await installation.start([master], [WITHOUT_WORKLOADS]);
   await issue('early');
   await keelson('backup', 'now');
   await output(master.kubectl('create configmap deleted --from-literal=key=value'));

@@ -8,6 +8,7 @@ import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
 import { linkPrograms } from './doc-steps.ts';
+import { WITHOUT_PROOFS, WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { ManualReader } from './manual-reader.ts';
 import { type Status, untilStatus } from './master-status.ts';
 
@@ -24,7 +25,7 @@ const statusOf = async (machine: Machine): Promise<Status> =>
   JSON.parse((await machine.keelson('status', '-o', 'json')).stdout);
 
 before(async () => {
-  await installation.start([source]);
+  await installation.start([source], [WITHOUT_WORKLOADS, WITHOUT_PROOFS]);
   const isArchived = async (): Promise<boolean> => {
     const names = await readdir(join(folder, 'archive/00000001'), { recursive: true });
     return [/^base\/\d/, /^files\/\d/].every((wanted) => names.some((name) => wanted.test(name)));

@@ -3,6 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { isIgnoredName } from '../../../member/start/data-directory.ts';
 import { type Machine, startMasters } from '../../kit/masters.ts';
 import { output } from '../../kit/process.ts';
+import { WITHOUT_WORKLOADS } from '../lean-masters.ts';
 
 /** The files of a directory, by relative path. */
 export type Contents = ReadonlyMap<string, Buffer>;
@@ -43,7 +44,7 @@ export async function liveThroughChanges(first: Machine, second: Machine): Promi
   writeFileSync(policy, 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n');
   const keelson = (...args: readonly string[]) => output(first.keelson(...args, `--data-dir=${first.dataDir}`));
   const timer = setInterval(remember, 100);
-  await startMasters([first], ['--secrets-encryption']).finally(() => clearInterval(timer));
+  await startMasters([first], ['--secrets-encryption', WITHOUT_WORKLOADS]).finally(() => clearInterval(timer));
   remember();
   await keelson('snapshot', 'save', 'before.db');
   // A sole master restarts half as many API servers.
