@@ -130,7 +130,7 @@ const CAUSES = {
     'Pods cannot reach an API server',
     "open the API's port on the masters to the nodes and the Pod network, and check the masters' advertise-address",
   ],
-  consequence: ['the calls depend on an earlier step that has failed', 'fix that step first'],
+  consequence: ['the calls depend on another step that has failed', 'fix that step first'],
 } as const satisfies Record<string, readonly [cause: string, remedy: string]>;
 
 export type CauseKind = keyof typeof CAUSES;

@@ -6,6 +6,12 @@ import type { Cause, Dns, Probe, ProbeResult, Trial, Verdict } from './model.ts'
 /** Causes by the name of the node that probably has them. */
 type Blame = ReadonlyMap<string, Cause>;
 
+/** The results of other steps that can explain a failed lookup. */
+interface NodeFaults {
+  readonly unreachable: Blame;
+  readonly cutFromApi: ReadonlySet<string>;
+}
+
 interface FailedPath {
   readonly ends: readonly [from: string, to: string];
   readonly evidence: string;
@@ -62,12 +68,14 @@ export function judgeService(trial: Trial, unreachable: Blame): Verdict {
   return causeOf(unreachable.size > 0 ? 'consequence' : proxyFaultOf(trial), describe(trial, failure));
 }
 
+/** Returns the nodes whose Pods cannot reach an API server. */
+export const findCutFromApi = (trials: readonly Trial[]): ReadonlySet<string> =>
+  new Set(trials.filter((trial) => failuresOf(trial, 'api-server').length > 0).map(({ node }) => node.name));
+
 /** Judges the lookups through the Pod's name server, and at each server behind it. */
-export function judgeDns(
-  trial: Trial,
-  { dns = { state: 'absent' }, unreachable }: { readonly dns: Dns | undefined; readonly unreachable: Blame },
-): Verdict {
-  switch (dns.state) {
+export function judgeDns(trial: Trial, dns: Dns | undefined, faults: NodeFaults): Verdict {
+  switch (dns?.state) {
+    case undefined:
     case 'absent':
       return { reason: 'the cluster has no DNS add-on' };
     case 'waiting':
@@ -78,23 +86,35 @@ export function judgeDns(
     case 'down':
       return causeOf('dns-down', dns.pod ? `${dns.pod.name}: ${dns.pod.error}` : 'the Service has no ready endpoint');
     case 'up':
-      return judgeLookups(trial, unreachable);
+      return judgeLookups(trial, faults);
   }
 }
 
-function judgeLookups(trial: Trial, unreachable: Blame): Verdict {
-  const [direct] = failuresOf(trial, 'dns-server');
-  if (direct !== undefined) {
-    const evidence = describe(trial, direct);
-    if (/NXDOMAIN|SERVFAIL|REFUSED|No answer|^Address/.test(direct.error ?? ''))
-      return causeOf('dns-records', evidence);
-    const isCutOff = unreachable.has(trial.node.name) || unreachable.has(direct.node ?? '');
-    return causeOf(isCutOff ? 'consequence' : 'dns-server', evidence);
-  }
+function judgeLookups(trial: Trial, faults: NodeFaults): Verdict {
+  const direct = failuresOf(trial, 'dns-server').map((probe) =>
+    causeOf(serverFaultOf(trial, probe, faults), describe(trial, probe)),
+  );
+  const cause = direct.find(({ kind }) => kind !== 'consequence') ?? direct[0];
+  if (cause !== undefined) return cause;
   const [failure] = failuresOf(trial, 'dns');
   if (failure === undefined) return 'passed';
-  return causeOf(failuresOf(trial, 'service').length > 0 ? 'consequence' : 'dns-address', describe(trial, failure));
+  const isExplained =
+    failuresOf(trial, 'service').length > 0 ||
+    (isWrongAnswer(failure) && (trial.probes ?? []).some((probe) => mayBeStale(probe, faults)));
+  return causeOf(isExplained ? 'consequence' : 'dns-address', describe(trial, failure));
 }
+
+function serverFaultOf({ node }: Trial, probe: ProbeResult, faults: NodeFaults): CauseKind {
+  if (isWrongAnswer(probe)) return mayBeStale(probe, faults) ? 'consequence' : 'dns-records';
+  return faults.unreachable.has(node.name) || faults.unreachable.has(probe.node ?? '') ? 'consequence' : 'dns-server';
+}
+
+const isWrongAnswer = ({ error = '' }: ProbeResult): boolean =>
+  /NXDOMAIN|SERVFAIL|REFUSED|No answer|^Address/.test(error);
+
+/** CoreDNS stays ready without the API, but does not learn of the check's Service. */
+const mayBeStale = ({ kind, node = '' }: Probe, { cutFromApi }: NodeFaults): boolean =>
+  kind === 'dns-server' && cutFromApi.has(node);
 
 /** Judges the calls to the Service `kubernetes`, and to each server behind it. */
 export function judgeApi(trial: Trial, impaired: Blame): Verdict {

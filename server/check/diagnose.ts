@@ -1,7 +1,15 @@
 import { describeUnschedulable } from '../nodes/node-state.ts';
 import { abridge } from '../nodes/text.ts';
 import { causeOf, explainCreation, explainKubelet, explainLogs, explainPull } from './causes.ts';
-import { blameNetwork, blamePackets, judgeApi, judgeDns, judgePaths, judgeService } from './diagnose-calls.ts';
+import {
+  blameNetwork,
+  blamePackets,
+  findCutFromApi,
+  judgeApi,
+  judgeDns,
+  judgePaths,
+  judgeService,
+} from './diagnose-calls.ts';
 import {
   type Cause,
   type Observations,
@@ -37,6 +45,7 @@ export function diagnose(seen: Observations): Report {
 function judgesOf({ trials, creation, dns }: Observations): Record<StepName, (trial: Trial) => Verdict> {
   const unreachable = blameNetwork(trials);
   const lossy = blamePackets(trials);
+  const cutFromApi = findCutFromApi(trials);
   const ifProbed = (judge: (trial: Trial) => Verdict) => (trial: Trial) => (trial.probes ? judge(trial) : NO_POD);
   return {
     nodes: judgeNode,
@@ -50,7 +59,7 @@ function judgesOf({ trials, creation, dns }: Observations): Record<StepName, (tr
     network: (trial) => unreachable.get(trial.node.name) ?? (trial.probes ? judgePaths(trial, 'pod') : NO_POD),
     packets: (trial) => lossy.get(trial.node.name) ?? (trial.probes ? judgePaths(trial, 'packets') : NO_POD),
     service: ifProbed((trial) => judgeService(trial, unreachable)),
-    dns: ifProbed((trial) => judgeDns(trial, { dns, unreachable })),
+    dns: ifProbed((trial) => judgeDns(trial, dns, { unreachable, cutFromApi })),
     api: ifProbed((trial) => judgeApi(trial, new Map([...lossy, ...unreachable]))),
   };
 }

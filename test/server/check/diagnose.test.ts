@@ -139,6 +139,26 @@ test('calls through a Service are compared with direct ones', () => {
     );
 });
 
+test('a Pod of CoreDNS that cannot reach the API is not blamed for its records, and hides no other cause', () => {
+  const UNKNOWN = "** server can't find the name: NXDOMAIN";
+  for (const [onN1, onN2, throughService, expected] of [
+    [UNKNOWN, undefined, UNKNOWN, 'consequence'],
+    [undefined, undefined, UNKNOWN, 'consequence'],
+    [undefined, undefined, 'no response', 'dns-address'],
+    [UNKNOWN, UNKNOWN, UNKNOWN, 'dns-records'],
+    [UNKNOWN, 'no response', UNKNOWN, 'dns-server'],
+  ] as const) {
+    const seen = observe(nodesOf(3), (from, { kind }) => from === 'n1' && kind === 'api-server');
+    const client = seen.trials[0] ?? assert.fail();
+    client.probes = [
+      { kind: 'dns', address: '', error: throughService },
+      { kind: 'dns-server', address: '', node: 'n1', error: onN1 },
+      { kind: 'dns-server', address: '', node: 'n2', error: onN2 },
+    ];
+    assert.equal(failuresIn(seen), `dns ${expected} n0; api api-blocked n1`);
+  }
+});
+
 test("Flannel's interface is blamed only if no call passes it", () => {
   const nodes = [...nodesOf(2), nodeOf('n2', { strayAddress: '192.168.56.1' })];
   const isolate = (name: string) =>
