@@ -11,6 +11,9 @@ export const REGISTRY = `${OUTSIDE}:5000`;
 export const CONTAINERD_DROP_IN = '/etc/containerd/conf.d/container.toml';
 const CNI_CONFIG = '/etc/cni/net.d/50-routed.conflist';
 
+/** The variables of all services, commands and images. With a higher GOGC, Go programs use memory to save CPU time. */
+export const VARIABLES = ['AWS_EC2_METADATA_DISABLED=true', 'GOGC=400'] as const;
+
 /** The kubelet's unit, as kubeadm expects it from Kubernetes' packages. */
 export const KUBELET_UNIT = `[Unit]
 Wants=network-online.target
@@ -70,9 +73,9 @@ export function filesOf(name: MachineName): Readonly<Record<string, string>> {
   return {
     '/etc/hostname': `${name}\n`,
     '/etc/hosts': `127.0.0.1 localhost\n${address} ${name}\n`,
-    '/etc/environment': 'AWS_EC2_METADATA_DISABLED=true\n',
+    '/etc/environment': `${VARIABLES.join('\n')}\n`,
     '/etc/sudoers.d/admin': 'Defaults env_file=/etc/environment\nadmin ALL=(ALL) NOPASSWD: ALL\n',
-    '/etc/systemd/system.conf.d/test.conf': '[Manager]\nDefaultEnvironment=AWS_EC2_METADATA_DISABLED=true\n',
+    '/etc/systemd/system.conf.d/test.conf': `[Manager]\nDefaultEnvironment=${VARIABLES.join(' ')}\n`,
     '/etc/systemd/system/link.service': linkUnit(address),
     '/etc/systemd/system/multi-user.target.d/link.conf': '[Unit]\nWants=link.service\n',
     '/etc/containerd/certs.d/_default/hosts.toml': `server = "http://${REGISTRY}"\n[host]\n`,

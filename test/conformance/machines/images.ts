@@ -6,7 +6,7 @@ import { imageOf } from '../../../workloads/components.ts';
 import { clientAt } from '../../kit/cluster.ts';
 import { output, run } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
-import { REGISTRY } from './files.ts';
+import { REGISTRY, VARIABLES } from './files.ts';
 import type { Rack } from './machine.ts';
 
 /** The real programs, behind scripts that adapt their configuration to a machine in a container. */
@@ -75,7 +75,7 @@ async function writeImages(storage: string, contents: Buffer): Promise<void> {
   const rootfs = { type: 'layers', diff_ids: [layer.digest] };
   const platform = { os: 'linux', architecture: process.arch === 'x64' ? 'amd64' : process.arch };
   for (const image of IMAGES) {
-    const settings = { ...image.config, Env: ['PATH=/usr/local/bin:/usr/sbin:/bin'] };
+    const settings = { ...image.config, Env: ['PATH=/usr/local/bin:/usr/sbin:/bin', ...VARIABLES] };
     const config = await putBlob('config.v1+json', JSON.stringify({ ...platform, rootfs, config: settings }));
     const manifest = await putBlob('manifest.v1+json', JSON.stringify({ schemaVersion: 2, config, layers: [layer] }));
     for (const name of image.names) {

@@ -6,7 +6,7 @@ import { clientAt } from '../../kit/cluster.ts';
 import type { Host } from '../../kit/hosts.ts';
 import { output, type Running, type RunResult, readProc, run } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
-import { ADDRESSES, filesOf, type MachineName } from './files.ts';
+import { ADDRESSES, filesOf, type MachineName, VARIABLES } from './files.ts';
 
 const BOOT = join(process.cwd(), 'test/conformance/machines/boot.sh');
 const WANTS_REBOOT = 133;
@@ -41,7 +41,7 @@ export class SystemdMachine {
 
   /** The command that opens a shell of `admin`, until the machine stops. */
   get login(): readonly string[] {
-    const enter = ['nsenter', '--all', `--target=${this.#init}`, 'env', '-i', 'AWS_EC2_METADATA_DISABLED=true'];
+    const enter = ['nsenter', '--all', `--target=${this.#init}`, 'env', '-i', ...VARIABLES];
     const variables = ['HOME=/home/admin', 'PATH=/usr/local/bin:/usr/bin', 'TERM=dumb'];
     const user = ['setpriv', '--reuid=admin', '--regid=admin', '--init-groups', 'env', '--chdir=/home/admin'];
     return [...enter, ...variables, ...user, 'bash'];
