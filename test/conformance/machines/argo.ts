@@ -4,19 +4,22 @@ import { clientAt, KEELSON } from '../../kit/cluster.ts';
 import { output, run } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
 import { WAIT } from './application.ts';
+import type { SystemdMachine } from './machine.ts';
 import type { Machines } from './rack.ts';
 
 /** Argo CD's controller, which keeps the ConfigMap `synced` as a Git repository has it. */
 export interface Argo {
   /** Commits a value, and waits until the cluster has it. */
   deliver(value: string): Promise<void>;
+  /** Kills its programs, whose polls cost CPU time. */
+  stop(): Promise<void>;
 }
 
 const GROUP = 'argoproj.io';
 const REPOSITORY = 'git://127.0.0.1/manifests';
 
-/** Starts Argo CD's programs beside the machines, behind a balancer. They end with the machines. */
-export async function startArgo(machines: Machines, servers: string): Promise<Argo> {
+/** Starts Argo CD's programs beside the machines, behind a balancer for `masters`. They end with the machines. */
+export async function startArgo(machines: Machines, masters: readonly SystemdMachine[]): Promise<Argo> {
   const [master, home, { outside }] = [machines.get('m1'), join(machines.folder, 'argo'), machines];
   const [programs, cwd] = [clientAt('argocd/bin'), join(home, 'manifests')];
   const env = { HOME: home, TMPDIR: home, KUBECONFIG: join(home, 'kubeconfig'), ARGOCD_GPG_ENABLED: 'false' };
@@ -33,13 +36,13 @@ export async function startArgo(machines: Machines, servers: string): Promise<Ar
   await writeFile(env.KUBECONFIG, master.read('/home/admin/.kube/config'));
   await apply(['Application', 'AppProject'].map(definitionOf));
   await apply(OBJECTS);
-  outside.start(process.execPath, [KEELSON, 'balance', '--listen=127.0.0.1:7443', `--servers=${servers}`]);
-  outside.start(`${(await git('--exec-path')).trim()}/git-daemon`, [
-    '--export-all',
-    `--base-path=${home}`,
-    '--listen=127.0.0.1',
-  ]);
-  outside.start(join(programs, 'redis-server'), ['--bind', '127.0.0.1', '--save', ''], { cwd: home });
+  const servers = masters.map(({ address }) => `https://${address}:6443`).join();
+  const gitDaemon = `${(await git('--exec-path')).trim()}/git-daemon`;
+  const services = [
+    outside.start(process.execPath, [KEELSON, 'balance', '--listen=127.0.0.1:7443', `--servers=${servers}`]),
+    outside.start(gitDaemon, ['--export-all', `--base-path=${home}`, '--listen=127.0.0.1']),
+    outside.start(join(programs, 'redis-server'), ['--bind', '127.0.0.1', '--save', ''], { cwd: home }),
+  ];
   const start = (name: string, ...args: string[]) =>
     outside.start(join(programs, 'argocd'), ['--redis=127.0.0.1:6379', ...args], {
       env: { ...env, ARGOCD_BINARY_NAME: name, ARGOCD_FAKE_IN_CLUSTER: 'true' },
@@ -58,6 +61,9 @@ export async function startArgo(machines: Machines, servers: string): Promise<Ar
       const get = 'kubectl get configmap/synced application/synced -o jsonpath={..data.value},{..status.sync.status}';
       const isSynced = async () => (await master.type(get)) === `${value},Synced`;
       await eventually(`Argo CD's delivery of ${value}`, isSynced, { ...WAIT, everyMs: 2_000, about });
+    },
+    async stop() {
+      await Promise.all([...parts, ...services].map((each) => each.stop('SIGKILL')));
     },
   };
 }

@@ -1,7 +1,7 @@
 import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { Application, WAIT } from './application.ts';
-import { MACHINE_FAULTS, SERVICE_FAULTS } from './faults.ts';
+import { ALL_MASTERS_READY, MACHINE_FAULTS, SERVICE_FAULTS } from './faults.ts';
 import type { FirstCluster } from './first-cluster.ts';
 import { reportGaps } from './gaps.ts';
 import type { SystemdMachine } from './machine.ts';
@@ -55,11 +55,7 @@ export function testAvailability({ machines, m1, m2, m3, n1, onCluster }: FirstC
   }
 
   async function recover(): Promise<void> {
-    await eventually(
-      'all masters',
-      () => n1.type('curl -fsSk --fail-early -m 5 https://10.0.0.[1-3]:6443/readyz'),
-      WAIT,
-    );
+    await eventually('all masters', () => n1.type(ALL_MASTERS_READY), WAIT);
     await application.settle();
   }
 }

@@ -20,6 +20,9 @@ const filterStore = (verb: string): Action =>
   sudo(`iptables -w ${verb} INPUT -i eth0 -p tcp -m multiport --ports 2379,2380 -j DROP
 iptables -w ${verb} OUTPUT -o eth0 -p tcp -m multiport --ports 2379,2380 -j DROP`);
 
+/** A command that succeeds once the three masters have recovered from a fault. */
+export const ALL_MASTERS_READY = 'curl -fsSk --fail-early -m 5 https://10.0.0.[1-3]:6443/readyz';
+
 /** Faults of a master's service. The machine's kubelet and Pods continue. */
 export const SERVICE_FAULTS = {
   'is cut from its peers': between(filterStore('-I'), filterStore('-D')),

@@ -6,6 +6,8 @@ import { after, test } from 'node:test';
 import { clientAt } from '../../kit/cluster.ts';
 import { eventually } from '../../kit/wait.ts';
 import { Application, WAIT } from './application.ts';
+import { startArgo } from './argo.ts';
+import { ALL_MASTERS_READY, SERVICE_FAULTS } from './faults.ts';
 import { CONTAINERD_DROP_IN, containerdDropIn } from './files.ts';
 import { reportGaps } from './gaps.ts';
 import { MIRROR, startMirror, UNINSTALL } from './mirror.ts';
@@ -13,7 +15,10 @@ import { buildPackage, inContainer } from './package.ts';
 import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 
-/** `keelson setup update` on machines that 0.5.0 has set up, under an application. The tests build on each other. */
+/**
+ * `keelson setup update` on machines that 0.5.0 has set up, under an application and Argo CD. The tests build on each
+ * other.
+ */
 
 const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
 after(() => machines.close());
@@ -22,12 +27,15 @@ const mirror = startMirror(machines);
 const application = new Application(machines.all);
 const [deb] = await Promise.all([buildPackage(machines), setUpOldCluster()]);
 const [containerd, runc] = await Promise.all([mirror.addContainerd(), mirror.addRunc(), mirror.addKubernetes()]);
+const argo = await startArgo(machines, [m1, m2, m3]);
 
 const UPDATE = 'sudo keelson setup update';
 const VERSIONS = `--containerd-version ${containerd} --runc-version ${runc}`;
 const STARTS = 'systemctl show --property=InvocationID keelson-server keelson-balance containerd kubelet';
 const PODS = 'kubectl get pods -l app=web -o jsonpath={..metadata.uid}{..restartCount}';
 const NODE = 'kubectl get node n1 -o wide --no-headers';
+
+test('Argo CD delivers a commit to the old cluster', () => argo.deliver('old'));
 
 test('the masters get the new package, and keep their Pods', async (t) => {
   await m1.type('kubectl apply -f -', readFileSync('docs/start/web.yaml', 'utf8'));
@@ -45,6 +53,13 @@ test('the masters get the new package, and keep their Pods', async (t) => {
   assert.equal(await m1.type(PODS), before);
   assert.doesNotMatch(await m1.type('kubectl -n kube-system get daemonset kube-proxy -o wide'), /v1\.34\.0/);
   assert.match((await m1.attempt('sudo keelson status')).stdout, /\bn1\b.*setup update/s);
+});
+
+test('Argo CD delivers after the update, and while a master is cut from its peers', async (t) => {
+  t.after(() => argo.stop());
+  await argo.deliver('new');
+  await SERVICE_FAULTS['is cut from its peers'](m1, () => argo.deliver('cut'));
+  await eventually('all masters', () => n1.type(ALL_MASTERS_READY), WAIT);
 });
 
 test('a bad download and a disruption budget leave the worker in service', async () => {
