@@ -269,11 +269,10 @@ export class Archiver {
   async #lead(): Promise<void> {
     const term = this.#member.header().raftTerm;
     if (term !== this.#term || this.#position === undefined || !this.#locator.isOfGeneration(this.#position.timeline)) {
-      const before = this.#position;
+      const known = this.#position && { timeline: this.#position.timeline, base: this.#position.base };
       this.#position = await this.#locator.asLeader();
-      const { id, parent } = this.#position.timeline;
-      if (before?.base !== undefined && before.timeline.id !== id && parent === 0)
-        this.#replaceChain({ reason: 'the timeline has disappeared from the archive', isBroken: true });
+      const reason = known && describeLoss(known, this.#position);
+      if (reason !== undefined) this.#replaceChain({ reason, isBroken: true });
       this.#term = term;
       this.#segmentAtMs = Number.NEGATIVE_INFINITY;
     }
@@ -454,6 +453,14 @@ export class Archiver {
     if (flaw.isBroken) this.#counts.repairs++;
     this.#logger[flaw.isBroken ? 'error' : 'info']({}, `${flaw.reason}; a new base follows`);
   }
+}
+
+/** Compares what a member knew of the archive with what it finds as the leader. Pruning never removes the newest base. */
+function describeLoss(known: Pick<Position, 'timeline' | 'base'>, { timeline, base }: Position): string | undefined {
+  if (known.base === undefined) return undefined;
+  if (known.timeline.id !== timeline.id)
+    return timeline.parent === 0 ? 'the timeline has disappeared from the archive' : undefined;
+  return base === undefined || base.index < known.base.index ? `${known.base.name} is missing` : undefined;
 }
 
 function notLeader(): ArchiveError {

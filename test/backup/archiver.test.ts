@@ -109,6 +109,24 @@ test('an outage leaves no gap while the tail suffices; then memory stays bounded
   assert.deepEqual((await verifyArchive(archiveOn(store))).problems, []);
 });
 
+test('a base that has disappeared counts as damage when the leader locates its position, before any audit', async (t) => {
+  const store = new FlakyStore();
+  const { archiver, put, archived } = follow(t, await runningCluster(1), store, { auditMs: 3_600_000 });
+  const relocate = async (): Promise<number> => {
+    store.isDown = true;
+    await put('a', '1');
+    await until(() => archiver.status().isFailing);
+    store.isDown = false;
+    await archived();
+    return archiver.status().repairs;
+  };
+  await archived();
+  assert.equal(await relocate(), 0);
+  for (const name of store.objects.keys()) if (name.includes('/base/')) store.objects.delete(name);
+  assert.equal(await relocate(), 1);
+  assert.equal(await latest(store), 'a=1');
+});
+
 test('raises of the revision are replayed and verified', async (t) => {
   const [store, cluster] = [new MemoryStore(), await runningCluster(1)];
   const { put, archived } = follow(t, cluster, store);
