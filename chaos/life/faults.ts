@@ -43,9 +43,11 @@ const REPAIRABLE = [
 
 async function reboot(life: Life, box: Box, meanwhile: () => Promise<unknown>): Promise<void> {
   if (!box.isActive) return;
+  const { epoch } = life;
   await box.powerOff();
   await life.unlessAbandoned(meanwhile());
-  box.start();
+  // Real processes take a while to exit, and a disaster may have switched the cluster off for good in that time.
+  if (life.epoch === epoch) box.start();
 }
 
 /** Raft tolerates a member that forgets its entries only while the others are sound. */
