@@ -8,8 +8,8 @@ import { isAcceptance, planJobs } from './plan.mjs';
 /** Has the same format, and the latest cost of each process that has passed in this checkout. */
 const MEASURED_PATH = '.cache/costs.tsv';
 const PATH = 'test/costs.tsv';
-/** With a sum of 7,200, `.ci/run` has taken 53 to 62 minutes on two cores; with 8,200 and no caches, 82. */
-const BUDGET_CPU_SECONDS = 7950;
+/** With a sum of 6,900, `.ci/run` takes about 65 minutes on two cores. A machine without Go's build cache needs more. */
+const BUDGET_CPU_SECONDS = 7000;
 
 /** @typedef {import('./plan.mjs').Job} Job */
 /** `seconds` omits the waits for a free core. @typedef {{ seconds: number, cpuSeconds: number }} Cost */

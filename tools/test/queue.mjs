@@ -1,9 +1,9 @@
 // Runs just enough test processes at a time to keep the cores busy. More would cost CPU time: three idle masters take a
-// quarter of a core, for as long as their test is delayed.
+// tenth of a core or more, for as long as their test is delayed.
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mayRunMasters } from './dependencies.mjs';
-import { isConformance } from './plan.mjs';
+import { isAcceptance, isConformance } from './plan.mjs';
 
 const SAMPLE_MS = 1000;
 /** The idle share of a core from which a short job starts, although the recorded loads fill the machine. */
@@ -30,7 +30,8 @@ export async function runQueue(jobs, { costs, run, signal }) {
     .toSorted((a, b) => costOf(b).seconds - costOf(a).seconds)
     .map((job) => ({
       ...job,
-      load: costOf(job).cpuSeconds / costOf(job).seconds,
+      // The jobs of `npm test` wait at no cost, so they start in order, and only short ones remain at the end.
+      load: job.files.some(isAcceptance) ? costOf(job).cpuSeconds / costOf(job).seconds : 0,
       hasMasters: isConformance(job.name) && mayRunMasters(job.name),
     }));
   const cores = availableParallelism();
