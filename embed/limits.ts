@@ -5,6 +5,8 @@ export const EMBED_LIMITS = {
   requestMs: 30_000,
   /** The deadline for the cluster to become ready. */
   readyMs: 60_000,
+  /** The start waits for at most so many simulated nodes. */
+  awaitedNodes: 25,
   /** The deadline for a newly defined resource to be served, and the polling interval. */
   servedMs: 10_000,
   askMs: 10,

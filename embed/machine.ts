@@ -1,4 +1,8 @@
-import { apiServerSettings } from '../config/apiserver/options.ts';
+import { nodes as nodeKind } from '../apiserver/api/core/node-kind.ts';
+import { resourcePrefix } from '../apiserver/store/keys.ts';
+import { rangeOf } from '../apiserver/store/range-request.ts';
+import { prefixEnd } from '../base/bytes.ts';
+import { apiServerSettings, storePrefix } from '../config/apiserver/options.ts';
 import type { Settings } from '../config/settings.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Network } from '../io/interfaces.ts';
@@ -8,6 +12,7 @@ import { type InProcess, startInProcess } from '../server/in-process.ts';
 import type { Logger } from '../server/process/log.ts';
 import { type Placement, type RunningComponents, startComponents } from '../server/start.ts';
 import type { ForkSettings } from '../workloads/nodes/fork.ts';
+import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
 import { inTime } from './ready.ts';
 import type { World } from './world.ts';
@@ -64,6 +69,17 @@ export class EmbeddedMachine {
   async revision(): Promise<number | undefined> {
     const status = await this.#running?.member.kv.status({ timeoutMs: 5_000 });
     return status?.header?.revision;
+  }
+
+  /** Reports whether this member has the first simulated nodes. A large cluster gets the others later. */
+  async hasFirstNodes(): Promise<boolean> {
+    const settings = this.#settings();
+    const wanted = Math.min(settings.get('simulated-nodes'), EMBED_LIMITS.awaitedNodes);
+    if (wanted === 0) return true;
+    const key = resourcePrefix(storePrefix(settings.get('etcd-prefix')), nodeKind);
+    const request = rangeOf({ key, rangeEnd: prefixEnd(key), countOnly: true, serializable: true });
+    const found = await this.#running?.member.kv.range(request, { timeoutMs: EMBED_LIMITS.requestMs });
+    return (found?.count ?? 0) >= wanted;
   }
 
   /** Returns the number of connections to the API server. */

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
 import { type LogLevel, logLevelOf } from '../config/log-level.ts';
 import type { Settings } from '../config/settings.ts';
 import type { InterceptorHooks } from '../fault-injection/api-interceptor.ts';
@@ -222,9 +223,22 @@ class EmbeddedCluster implements Cluster {
     // A failed start removes the directory, so wait until nothing writes to it.
     await Promise.allSettled([writing, starting]);
     await Promise.all([writing, starting]);
-    if (this.#fork === undefined) return;
+    if (this.#fork === undefined) return this.#untilNodesExist();
     const revision = await settledRevision(() => this.#world.activity.idle().then(() => this.#revision()));
     this.#fork = { ...this.#fork, revision };
+  }
+
+  /** The nodes register after their API server is ready. If the flags keep them from that, the cluster becomes idle. */
+  async #untilNodesExist(): Promise<void> {
+    const exist = async (): Promise<boolean> =>
+      (await Promise.all(this.#machines.map((machine) => machine.hasFirstNodes()))).every(Boolean);
+    // With a seed, the start has already waited until the cluster was idle.
+    if (this.#options.seed !== undefined || (await exist())) return;
+    let isIdle = false;
+    void this.#world.activity.idle().then(() => {
+      isIdle = true;
+    });
+    while (!isIdle && !(await exist())) await turn();
   }
 
   async #revision(): Promise<number> {

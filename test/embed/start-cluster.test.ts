@@ -40,7 +40,8 @@ test(
   'one call gives a cluster that runs a Deployment and serves both APIs, and leaves nothing behind',
   TIMEOUT,
   async (t) => {
-    const cluster = await started(t);
+    const cluster = await started(t, { nodes: 25 });
+    assert.equal(((await ask(cluster.kubeconfig, 'GET', '/api/v1/nodes')).body['items'] as unknown[]).length, 25);
     await cluster.apply(DEPLOYMENT);
     const path = '/apis/apps/v1/namespaces/default/deployments/web';
     const body = await until(async () => {
