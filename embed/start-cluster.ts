@@ -238,7 +238,9 @@ class EmbeddedCluster implements Cluster {
     void this.#world.activity.idle().then(() => {
       isIdle = true;
     });
-    while (!isIdle && !(await exist())) await turn();
+    const { readyMs } = EMBED_LIMITS;
+    for (const endMs = performance.now() + readyMs; !isIdle && !(await exist()); await turn())
+      if (performance.now() > endMs) throw new Error(`the simulated nodes do not exist after ${readyMs / 1000} s`);
   }
 
   async #revision(): Promise<number> {
