@@ -50,8 +50,8 @@ export class LocalCluster implements ClusterClient {
   async memberAdd({ peerURLs, isLearner }: MemberAddRequest, options?: CallOptions): Promise<MemberAddResponse> {
     this.#assertVoter();
     const urls = peerUrlsOf(peerURLs);
-    const { config, io } = this.#member;
-    const ID = addedMemberId(urls, config.initialClusterToken, io.clock.wallMs());
+    const { config, io, machine } = this.#member;
+    const ID = addedMemberId(urls, config.initialClusterToken, io.clock.wallMs(), (id) => machine.isMemberRemoved(id));
     const member: MemberRecord = { ID, name: '', peerURLs: urls, clientURLs: [], isLearner };
     if (this.#isStrict) checkAdd(this.#member.clusterView(), { isLearner });
     const type = isLearner ? 'add-learner' : 'add-voter';

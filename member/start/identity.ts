@@ -12,10 +12,20 @@ export function foundingMemberId(peerUrls: readonly string[], token: string): Me
   return idOf(Buffer.from([...peerUrls].sort().join('') + token, 'utf8')) as MemberId;
 }
 
-/** Returns the id of a member added to a running cluster. The hash also includes the current time in seconds. */
-export function addedMemberId(peerUrls: readonly string[], token: string, wallMs: number): MemberId {
-  const seconds = String(Math.floor(wallMs / 1000));
-  return idOf(Buffer.from([...peerUrls].sort().join('') + token + seconds, 'utf8')) as MemberId;
+/**
+ * Returns the id of a member added to a running cluster. The hash also includes the current time in seconds. Unlike etcd,
+ * it skips the ids of removed members, so that a member can be replaced within the second of its addition.
+ */
+export function addedMemberId(
+  peerUrls: readonly string[],
+  token: string,
+  wallMs: number,
+  isRemoved: (id: MemberId) => boolean = () => false,
+): MemberId {
+  for (let seconds = Math.floor(wallMs / 1000); ; seconds++) {
+    const id = idOf(Buffer.from([...peerUrls].sort().join('') + token + seconds, 'utf8')) as MemberId;
+    if (!isRemoved(id)) return id;
+  }
 }
 
 /**

@@ -280,6 +280,19 @@ test('history is compacted automatically', TIMEOUT, async () => {
   await until(() => cluster.member(name).machine.compactRevision >= 21);
 });
 
+test('a peer URL can be added, removed and added again within a second', TIMEOUT, async () => {
+  const client = (await runningCluster(1)).client('m1');
+  const peerURLs = [`http://127.0.0.1:${await freePort()}`];
+  const ids = new Set<bigint>();
+  for (let round = 0; round < 5; round++) {
+    const { member } = await client.memberAdd({ peerURLs, isLearner: true });
+    assert.ok(member !== undefined);
+    ids.add(member.ID);
+    await client.memberRemove({ ID: member.ID });
+  }
+  assert.equal(ids.size, 5);
+});
+
 test(
   'a member joins a running cluster: it learns its identity, gets a snapshot, and is promoted; then it is removed',
   TIMEOUT,
