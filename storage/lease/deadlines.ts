@@ -1,4 +1,4 @@
-import { assert } from '../../base/assert.ts';
+import { Heap } from '../../base/heap.ts';
 import { LEASE_LIMITS } from './limits.ts';
 
 interface Deadline {
@@ -12,12 +12,11 @@ interface Deadline {
 
 /**
  * Lease deadlines, kept only on the leader. Time is an argument, in milliseconds of a monotonic clock. This class only
- * reports expiry; the leader proposes the revoke. A new leader gives every lease its full TTL again. Invariant: `#heap`
- * is a binary heap ordered by `wakeMs`, then id, and each `heapIndex` is up to date.
+ * reports expiry; the leader proposes the revoke. A new leader gives every lease its full TTL again.
  */
 export class Deadlines {
   readonly #byId = new Map<bigint, Deadline>();
-  readonly #heap: Deadline[] = [];
+  #heap = new Heap<Deadline>(isBefore);
   #active = false;
   /** Revokes that may still be proposed in the second that started at `#secondMs`. */
   #budget: number = LEASE_LIMITS.maxRevokesPerSecond;
@@ -41,7 +40,7 @@ export class Deadlines {
   demote(): void {
     this.#active = false;
     this.#byId.clear();
-    this.#heap.length = 0;
+    this.#heap = new Heap<Deadline>(isBefore);
   }
 
   granted(id: bigint, ttlSeconds: number, nowMs: number): void {
@@ -53,11 +52,7 @@ export class Deadlines {
     const deadline = this.#byId.get(id);
     if (deadline === undefined) return;
     this.#byId.delete(id);
-    const last = this.#heap.pop();
-    if (last === undefined || last === deadline) return;
-    this.#place(last, deadline.heapIndex);
-    this.#up(last);
-    this.#down(last);
+    this.#heap.delete(deadline);
   }
 
   /** Renews a lease and returns its TTL in seconds, or undefined if it is unknown or has expired. */
@@ -79,7 +74,7 @@ export class Deadlines {
 
   /** Yields the leases that have used up a second or more, with the seconds left, rounded up to at least 1. */
   *aged(nowMs: number): Generator<readonly [id: bigint, seconds: number]> {
-    for (const { id, atMs, ttlMs } of this.#heap) {
+    for (const { id, atMs, ttlMs } of this.#byId.values()) {
       const seconds = Math.max(1, Math.ceil((atMs - nowMs) / 1000));
       if (seconds * 1000 < ttlMs) yield [id, seconds];
     }
@@ -102,7 +97,7 @@ export class Deadlines {
     }
     const ids: bigint[] = [];
     while (ids.length < limit && this.#budget > 0) {
-      const first = this.#heap[0];
+      const { first } = this.#heap;
       if (first === undefined || first.wakeMs > nowMs) break;
       ids.push(first.id);
       this.#budget--;
@@ -113,7 +108,7 @@ export class Deadlines {
 
   /** Returns the earliest time at which `expired` can return a lease, or undefined if there are no leases. */
   nextMs(): number | undefined {
-    return this.#heap[0]?.wakeMs;
+    return this.#heap.first?.wakeMs;
   }
 
   #add(id: bigint, ttlSeconds: number, fromMs: number): void {
@@ -123,52 +118,15 @@ export class Deadlines {
       ttlMs,
       atMs: fromMs + ttlMs,
       wakeMs: fromMs + ttlMs,
-      heapIndex: this.#heap.length,
+      heapIndex: -1,
     };
     this.#byId.set(id, deadline);
-    this.#heap.push(deadline);
-    this.#up(deadline);
+    this.#heap.place(deadline);
   }
 
   #wake(deadline: Deadline, wakeMs: number): void {
     deadline.wakeMs = wakeMs;
-    this.#up(deadline);
-    this.#down(deadline);
-  }
-
-  #up(deadline: Deadline): void {
-    while (deadline.heapIndex > 0) {
-      const index = deadline.heapIndex;
-      const parent = this.#at((index - 1) >>> 1);
-      if (!isBefore(deadline, parent)) return;
-      this.#place(deadline, parent.heapIndex);
-      this.#place(parent, index);
-    }
-  }
-
-  #down(deadline: Deadline): void {
-    for (;;) {
-      const index = deadline.heapIndex;
-      const left = index * 2 + 1;
-      if (left >= this.#heap.length) return;
-      const right = left + 1;
-      const child = right < this.#heap.length && isBefore(this.#at(right), this.#at(left)) ? right : left;
-      const smaller = this.#at(child);
-      if (!isBefore(smaller, deadline)) return;
-      this.#place(deadline, child);
-      this.#place(smaller, index);
-    }
-  }
-
-  #at(index: number): Deadline {
-    const deadline = this.#heap[index];
-    assert(deadline !== undefined, 'the index must be within the heap');
-    return deadline;
-  }
-
-  #place(deadline: Deadline, index: number): void {
-    this.#heap[index] = deadline;
-    deadline.heapIndex = index;
+    this.#heap.place(deadline);
   }
 }
 
