@@ -7,7 +7,7 @@ import { Arrivals } from './arrivals.ts';
 import { BodyBudget } from './body-budget.ts';
 import { Flow, RecentTime } from './flow.ts';
 import { ACCOUNT_LIMITS, SHORTAGE_LIMITS } from './limits.ts';
-import { accountName, callerResource } from './parties.ts';
+import { accountName, callerResource, isNode } from './parties.ts';
 import { Scheduler } from './scheduler.ts';
 import type { StoredBytes } from './stored-bytes.ts';
 import { UsageTable } from './usage.ts';
@@ -41,10 +41,11 @@ export class Account {
   /** The requests that are charged to it. */
   open = 0;
   isIdle = false;
-  readonly #longTime = new RecentTime();
+  readonly #owner: Pick<Flow, 'longTime' | 'isNode'>;
   readonly #flows: { [queue in QueueName]?: Flow } = {};
 
-  constructor(bodyBytes: number) {
+  constructor(user: UserInfo, bodyBytes: number) {
+    this.#owner = { longTime: new RecentTime(), isNode: isNode(user) };
     this.bodies = new BodyBudget(bodyBytes);
   }
 
@@ -54,7 +55,7 @@ export class Account {
   }
 
   flow(queue: QueueName): Flow {
-    return (this.#flows[queue] ??= new Flow(this.#longTime));
+    return (this.#flows[queue] ??= new Flow(this.#owner));
   }
 }
 
@@ -94,7 +95,7 @@ export class Accounts {
     const { limitBytes = ACCOUNT_LIMITS.assumedLimitBytes, busyMs = () => 0, workers = 1 } = host;
     this.#workers = workers;
     this.scheduler = new Scheduler(clock);
-    this.arrivals = new Arrivals(clock);
+    this.arrivals = new Arrivals(clock, this.scheduler);
     this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.scheduler.running };
     this.maxHeldBytes = ACCOUNT_LIMITS.heldShare * limitBytes;
     this.maxUnsentBytes = ACCOUNT_LIMITS.unsentShare * limitBytes;
@@ -110,7 +111,7 @@ export class Accounts {
     const name = accountName(user);
     let account = this.#accounts.get(name);
     if (account === undefined) {
-      this.#accounts.set(ownText(name), (account = new Account(this.maxBodyBytes)));
+      this.#accounts.set(ownText(name), (account = new Account(user, this.maxBodyBytes)));
       account.elsewhere = this.#elsewhere.get(name) ?? UNUSED;
     }
     account.isIdle = false;
@@ -118,8 +119,8 @@ export class Accounts {
   }
 
   /** Records the use of a kind that some releases lack, so that `keelson upgrade` can name the user. */
-  noteCaller({ name, groups }: UserInfo, definition: ResourceDefinition): void {
-    const user = groups.includes('system:nodes') ? 'system:nodes' : name;
+  noteCaller(caller: UserInfo, definition: ResourceDefinition): void {
+    const user = isNode(caller) ? 'system:nodes' : caller.name;
     this.#callers.row(`${callerResource(definition)} ${user}`).current.requests++;
   }
 

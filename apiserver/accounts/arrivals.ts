@@ -1,7 +1,8 @@
 import type { Clock } from '../../io/interfaces.ts';
-import type { RequestInfo, UserInfo } from '../request.ts';
+import type { RequestInfo } from '../request.ts';
 import { Flow } from './flow.ts';
 import { ARRIVAL_LIMITS, SCHEDULER_LIMITS } from './limits.ts';
+import type { Scheduler } from './scheduler.ts';
 
 /**
  * Orders the work for new connections. When thousands of kubelets arrive at once, each is a user who has used nothing,
@@ -10,13 +11,15 @@ import { ARRIVAL_LIMITS, SCHEDULER_LIMITS } from './limits.ts';
  */
 export class Arrivals {
   readonly #clock: Pick<Clock, 'nowMs'>;
+  readonly #scheduler: Pick<Scheduler, 'waitingFlows'>;
   readonly #smallInput = new Flow();
   readonly #largeInput = new Flow();
   readonly #lists = new Flow();
   #burstMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Pick<Clock, 'nowMs'>) {
+  constructor(clock: Pick<Clock, 'nowMs'>, scheduler: Pick<Scheduler, 'waitingFlows'>) {
     this.#clock = clock;
+    this.#scheduler = scheduler;
     this.#smallInput.isCommon = true;
     this.#lists.isCommon = true;
   }
@@ -37,11 +40,14 @@ export class Arrivals {
   }
 
   /** Returns the flow in which a request waits for its first slice. Later ones are in its `own`, and so go first. */
-  firstFlow(own: Flow, { info, user }: { info: Pick<RequestInfo, 'verb'>; user: Pick<UserInfo, 'groups'> }): Flow {
-    if ((info.verb !== 'list' && info.verb !== 'watch') || !user.groups.includes('system:nodes')) return own;
+  firstFlow(own: Flow, { verb }: Pick<RequestInfo, 'verb'>): Flow {
+    if ((verb !== 'list' && verb !== 'watch') || !own.isNode) return own;
     const nowMs = this.#clock.nowMs();
-    const isBurst = this.#lists.isWaiting || nowMs - this.#burstMs < ARRIVAL_LIMITS.burstMs;
-    const isModest = own.active <= ARRIVAL_LIMITS.maxRequests && own.time.at(nowMs) < SCHEDULER_LIMITS.heavyMs;
+    const isBurst =
+      this.#lists.isWaiting ||
+      this.#scheduler.waitingFlows > ARRIVAL_LIMITS.burstFlows ||
+      nowMs - this.#burstMs < ARRIVAL_LIMITS.burstMs;
+    const isModest = own.active <= ARRIVAL_LIMITS.maxRequests && !own.isHeavy(nowMs);
     return isBurst && isModest ? this.#lists : own;
   }
 }

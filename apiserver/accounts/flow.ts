@@ -31,8 +31,17 @@ export class Flow {
   readonly longTime: RecentTime;
   /** Whether many users wait in it. Its time then exceeds that of any one user, so it has a minimum of the slices. */
   isCommon = false;
+  /** Whether its owner is a node. */
+  readonly isNode: boolean;
   /** Requests in flight. */
   active = 0;
+  /** Its position in `ActiveFlows`. */
+  activeIndex = -1;
+  /** Its place in `WaitingFlows`, as of the last `reorder`: finishing flows go first, then the lowest order and serial. */
+  isFinishing = false;
+  order = 0;
+  serial = 0;
+  heapIndex = -1;
   /** The time that it has used without a time slice, and since when. */
   immediateMs = 0;
   immediateSinceMs = 0;
@@ -52,17 +61,31 @@ export class Flow {
   #batchSize = 1;
   #costFactor = 1;
 
-  constructor(longTime: RecentTime = new RecentTime()) {
+  constructor({ longTime = new RecentTime(), isNode = false }: Partial<Pick<Flow, 'longTime' | 'isNode'>> = {}) {
     this.longTime = longTime;
+    this.isNode = isNode;
   }
 
   get isWaiting(): boolean {
     return this.waiting > 0;
   }
 
-  /** Reports whether it waits to continue a request, and has used so little that it may do so before all others. */
-  isFinishing(nowMs: number): boolean {
-    return this.#begun > 0 && this.active > 0 && this.time.at(nowMs) < SCHEDULER_LIMITS.finishingMs;
+  isHeavy(nowMs: number): boolean {
+    return this.time.at(nowMs) >= SCHEDULER_LIMITS.heavyMs;
+  }
+
+  /**
+   * Computes its place among the waiting flows. That follows its recent time, but every flow counts as having used a
+   * minimum when its oldest job arrived. The lightest flows are thus served in the order of their arrival, whatever
+   * their earlier attempts have cost, and any flow's wait ends. A light flow that continues a request goes before all
+   * others, because the request holds a seat.
+   */
+  reorder(nowMs: number): void {
+    const { lightMs, leastMs, halfLifeMs } = SCHEDULER_LIMITS;
+    let sinceMs = nowMs;
+    for (const name of TURNS) sinceMs = Math.min(sinceMs, this.#lanes[name]?.first?.sinceMs ?? nowMs);
+    this.order = Math.max(this.time.rank, Math.log2(this.isNode ? lightMs : leastMs) + sinceMs / halfLifeMs);
+    this.isFinishing = this.#begun > 0 && this.active > 0 && this.time.at(nowMs) < lightMs;
   }
 
   charge(costMs: number, nowMs: number): void {
@@ -141,6 +164,8 @@ interface Waiter {
   readonly job: ChargedJob;
   /** The job's time so far. */
   readonly usedMs: number;
+  /** When its wait began. */
+  readonly sinceMs: number;
   readonly resolve: () => void;
   next: Waiter | undefined;
 }

@@ -10,6 +10,8 @@ import { ScheduledJob } from './scheduler.ts';
 export class Inlet extends ScheduledJob {
   readonly #accounts: Accounts;
   #hasUser = false;
+  /** How long its latest input has waited for the thread. */
+  waitedMs = 0;
 
   constructor(accounts: Accounts) {
     super(accounts.scheduler, accounts.arrivals.inputFlow(0));
@@ -17,9 +19,12 @@ export class Inlet extends ScheduledJob {
   }
 
   /** Resolves when input of this size may be processed. */
-  admit(sizeBytes: number): Promise<void> {
+  async admit(sizeBytes: number): Promise<void> {
     if (!this.#hasUser) this.flow = this.#accounts.arrivals.inputFlow(sizeBytes);
-    return this.nextSlice();
+    const { clock } = this.#accounts;
+    const sinceMs = clock.nowMs();
+    await this.nextSlice();
+    this.waitedMs = clock.nowMs() - sinceMs;
   }
 
   /** Like `admit`, for headers that have been read already. Returns false if too many large ones are waiting. */

@@ -12,8 +12,10 @@ export const SCHEDULER_LIMITS = {
   /** The time between two reads of the sockets. It grows up to the second value if other work is long. */
   roundMs: 10,
   longestRoundMs: 20,
-  /** A flow with less recent time continues its requests before other flows begin theirs. */
-  finishingMs: 20,
+  /** A flow with less recent time is light: it continues its requests before other flows begin theirs. */
+  lightMs: 20,
+  /** A flow counts as having used at least this when its wait began. For a node, the minimum is `lightMs`. */
+  leastMs: 2,
   /** A flow with this much recent time is heavy. It uses only a part of a round while lighter ones are being served. */
   heavyMs: 200,
   shortRoundShare: 1 / 5,
@@ -48,6 +50,8 @@ export const SCHEDULER_LIMITS = {
 export const ARRIVAL_LIMITS = {
   /** Handshakes pause while the first input of more connections waits. */
   maxUnread: 32,
+  /** More waiting flows are a burst, also without new connections. */
+  burstFlows: 32,
   /** A burst lasts this long after many handshakes have waited. */
   burstMs: 1_000,
   /** A node's further requests wait in its own queue, where they delay no other node. */
@@ -78,8 +82,12 @@ export const ACCOUNT_LIMITS = {
   selector: { bytesPerKeyChar: 110, keysBytes: 64 * KIB, bytesPerValueChar: 20 },
   /** While memory is short, an account may hold only this part of its limit. */
   shortShare: 1 / 4,
-  /** A request that has waited this long for its first time slice is rejected. */
+  /** A request that has waited this long for its first time slice is rejected, or that long in the nodes' queue. */
   maxWaitMs: 15_000,
+  maxCommonWaitMs: 45_000,
+  /** So is one that has spent this part of its `timeout=` waiting, and at least that long. */
+  lateShare: 3 / 4,
+  minLateMs: 1_000,
   /** Heartbeats have at most this much in their headers and bodies. */
   smallRequestBytes: 64 * KIB,
   /** Other workers learn of an account with this recent time, or with this part of its limit on memory. */

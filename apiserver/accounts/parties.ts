@@ -13,8 +13,10 @@ export const isAdministrator = ({ groups }: UserInfo): boolean => groups.include
 
 export const isController = ({ name }: UserInfo): boolean => name.startsWith(SYSTEM_ACCOUNTS) || CONTROLLERS.has(name);
 
+export const isNode = ({ groups }: UserInfo): boolean => groups.includes('system:nodes');
+
 /** Reports whether a user is a node or a controller of the cluster, which acts on the objects of others. */
-export const isComponent = (user: UserInfo): boolean => isController(user) || user.groups.includes('system:nodes');
+export const isComponent = (user: UserInfo): boolean => isController(user) || isNode(user);
 
 /**
  * Returns the name under which a user is limited. The service accounts of a namespace have one, because a tenant can

@@ -1,6 +1,8 @@
 import type { Clock } from '../../io/interfaces.ts';
+import { ActiveFlows } from './active-flows.ts';
 import type { ChargedJob, Flow, Lane } from './flow.ts';
 import { SCHEDULER_LIMITS } from './limits.ts';
+import { WaitingFlows } from './waiting-flows.ts';
 
 const NONE: readonly ChargedJob[] = [];
 
@@ -39,21 +41,19 @@ export class ScheduledJob implements ChargedJob {
 /**
  * Shares the thread by measured cost. A job runs in time slices, each of which lasts until the microtasks have run.
  * Slices never overlap, so each is charged exactly, and the next goes to the flow that has recently used least. After
- * each round of slices, the event loop reads the sockets.
+ * each round of slices, the event loop reads the sockets. No step costs more than the logarithm of what waits.
  * On a clock without `afterMicrotasks`, every job runs at once and costs nothing.
  */
 export class Scheduler {
   readonly #clock: Clock;
-  readonly #waiting: Flow[] = [];
-  readonly #active = new Set<Flow>();
+  readonly #waiting = new WaitingFlows();
+  readonly #active = new ActiveFlows();
   readonly #flushes: (() => void)[] = [];
   #lastFlow: Flow | undefined;
   /** Whether the job of that flow's slice belongs to another flow. */
   #isLent = false;
   /** The jobs of the slice in progress. Several form a batch. */
   #running: readonly ChargedJob[] = NONE;
-  /** The slices since the last one of a common flow. */
-  #passingSlices = 0;
   #startedMs = 0;
   #sampledMs = Number.NEGATIVE_INFINITY;
   #cpuMs = 0;
@@ -75,6 +75,11 @@ export class Scheduler {
     return this.#running[0];
   }
 
+  /** The number of flows that wait for a slice. */
+  get waitingFlows(): number {
+    return this.#waiting.size;
+  }
+
   isRunning(job: ScheduledJob): boolean {
     const running = this.#running;
     if (running.length <= 1) return job === running[0] || this.#clock.afterMicrotasks === undefined;
@@ -82,15 +87,17 @@ export class Scheduler {
     return running.includes(job) && this.#clock.nowMs() - this.#startedMs < SCHEDULER_LIMITS.longestRoundMs;
   }
 
-  /** Resolves at the start of the job's next slice. If it waits in another flow than its own, both pay for the slice. */
-  wait(job: ScheduledJob, flow: Flow = job.flow): Promise<void> {
+  /**
+   * Resolves at the start of the job's next slice. If it waits in another flow than its own, both pay for the slice.
+   * It keeps the place of work that has already waited for `waitedMs`.
+   */
+  wait(job: ScheduledJob, flow: Flow = job.flow, waitedMs = 0): Promise<void> {
     if (this.#clock.afterMicrotasks === undefined) return Promise.resolve();
     return new Promise((resolve) => {
-      const unchargedMs = this.#running.includes(job)
-        ? (this.#clock.nowMs() - this.#startedMs) / this.#running.length
-        : 0;
-      if (!flow.isWaiting) this.#waiting.push(flow);
-      flow.add({ job, resolve, usedMs: job.costMs + unchargedMs, next: undefined });
+      const nowMs = this.#clock.nowMs();
+      const unchargedMs = this.#running.includes(job) ? (nowMs - this.#startedMs) / this.#running.length : 0;
+      flow.add({ job, resolve, usedMs: job.costMs + unchargedMs, sinceMs: nowMs - waitedMs, next: undefined });
+      this.#waiting.update(flow, nowMs);
       this.#wake();
     });
   }
@@ -113,6 +120,7 @@ export class Scheduler {
       (sizeBytes > 0 ? SCHEDULER_LIMITS.writeMs + sizeBytes / SCHEDULER_LIMITS.writtenBytesPerMs : 0);
     flow.immediateMs += costMs;
     job.charge(costMs, nowMs);
+    this.#noteCharge(flow, nowMs);
     return sizeBytes >= 0;
   }
 
@@ -127,13 +135,12 @@ export class Scheduler {
 
   /** Counts a request in flight until `leave`. */
   enter(flow: Flow): void {
-    if (flow.active++ === 0) this.#active.add(flow);
+    this.#active.enter(flow);
   }
 
   leave(flow: Flow): void {
-    if (--flow.active > 0) return;
-    this.#active.delete(flow);
-    if (this.#cancelPause !== undefined) this.#wake();
+    this.#active.leave(flow);
+    if (flow.active === 0 && this.#cancelPause !== undefined) this.#wake();
   }
 
   /** Called when a connection has been accepted or secured, so that a request is probably on its way. */
@@ -144,13 +151,8 @@ export class Scheduler {
 
   /** Reports whether the only request of `flow` would wait for a seat because a heavy flow waits for the thread. */
   isCrowdedOut(flow: Flow): boolean {
-    if (flow.active > 1 || this.#waiting.length > SCHEDULER_LIMITS.crowdingRequests) return false;
-    const nowMs = this.#clock.nowMs();
-    for (const other of this.#active) {
-      if (other.active < SCHEDULER_LIMITS.crowdingRequests) continue;
-      if (other.time.rank > flow.time.rank && other.time.at(nowMs) >= SCHEDULER_LIMITS.heavyMs) return true;
-    }
-    return false;
+    if (flow.active > 1 || this.#waiting.size > SCHEDULER_LIMITS.crowdingRequests) return false;
+    return this.#active.hasCrowding(flow, this.#clock.nowMs());
   }
 
   #wake(): void {
@@ -166,7 +168,7 @@ export class Scheduler {
     if (nowMs - this.#sampledMs > SCHEDULER_LIMITS.cpuSampleMs) this.#noteOtherWork(nowMs);
     this.#cancelPause?.();
     this.#cancelPause = undefined;
-    let flow = this.#leftMs > 0 ? this.#choose(nowMs) : undefined;
+    let flow = this.#leftMs > 0 ? this.#waiting.choose(nowMs, (each) => !this.#mustPause(each, nowMs)) : undefined;
     if (flow !== undefined && this.#mustYield(flow, nowMs)) [flow, this.#leftMs] = [undefined, 0];
     if (this.#flushes.length > 0 && (flow === undefined || flow !== this.#lastFlow)) {
       while (this.#flushes.length > 0) this.#flushes.pop()?.();
@@ -175,30 +177,15 @@ export class Scheduler {
     this.#isDue = this.#leftMs <= 0;
     if (this.#isDue) void this.#readSockets(nowMs);
     else if (flow !== undefined) this.#begin(flow, nowMs);
-    else if (this.#waiting.length > 0) {
+    else if (this.#waiting.size > 0) {
       const delayMs = Math.min(this.#quietUntilMs - nowMs, SCHEDULER_LIMITS.longSliceMs);
       this.#cancelPause = this.#clock.after(delayMs, () => this.#wake());
     }
   };
 
-  #choose(nowMs: number): Flow | undefined {
-    const isCommonDue = this.#passingSlices >= SCHEDULER_LIMITS.maxPassingSlices;
-    let best: Flow | undefined;
-    for (const flow of this.#waiting) {
-      // One slice makes a flow heavier than all that have had none. It would hold its seat until they have had theirs.
-      if (flow.isFinishing(nowMs) && !this.#mustPause(flow, nowMs)) return flow;
-      const isBetter =
-        best === undefined ||
-        (isCommonDue && flow.isCommon !== best.isCommon ? flow.isCommon : flow.time.rank < best.time.rank);
-      if (isBetter && !this.#mustPause(flow, nowMs)) best = flow;
-    }
-    return best;
-  }
-
   #begin(flow: Flow, nowMs: number): void {
     this.#running = flow.startNext();
-    if (!flow.isWaiting) this.#waiting.splice(this.#waiting.indexOf(flow), 1);
-    this.#passingSlices = flow.isCommon ? 0 : this.#passingSlices + 1;
+    this.#waiting.noteSlice(flow, nowMs);
     this.#lastFlow = flow;
     this.#isLent = this.running?.flow !== flow;
     this.#startedMs = nowMs;
@@ -214,11 +201,20 @@ export class Scheduler {
     this.#running = NONE;
     this.#leftMs -= elapsedMs;
     for (const job of jobs) job.charge(costMs / jobs.length, nowMs);
-    if (this.#isLent) this.#lastFlow?.charge(costMs, nowMs);
+    this.#noteCharge(flow, nowMs);
+    if (this.#isLent && this.#lastFlow !== undefined) {
+      this.#lastFlow.charge(costMs, nowMs);
+      this.#noteCharge(this.#lastFlow, nowMs);
+    }
     flow.adaptBatch(costMs / jobs.length);
     if (costMs < SCHEDULER_LIMITS.longSliceMs) return;
     flow.longTime.add(costMs, nowMs);
     this.#beginQuiet(elapsedMs, nowMs);
+  }
+
+  #noteCharge(flow: Flow, nowMs: number): void {
+    this.#waiting.update(flow, nowMs);
+    this.#active.noteCharge(flow, nowMs);
   }
 
   /** Work without a job can be long too, such as a cache decoding a large object. No long slice should follow it. */
@@ -262,22 +258,17 @@ export class Scheduler {
    * heavy flows use only a part of each round.
    */
   #mustYield(flow: Flow, nowMs: number): boolean {
-    const { heavyMs, shortRoundShare, arrivalMs } = SCHEDULER_LIMITS;
-    if (this.#leftMs > this.#roundMs * (1 - shortRoundShare) || flow.time.at(nowMs) < heavyMs) return false;
-    if (nowMs - this.#arrivedMs < arrivalMs) return true;
-    for (const other of this.#active) if (other.time.at(nowMs) < heavyMs) return true;
-    return false;
+    const { shortRoundShare, arrivalMs } = SCHEDULER_LIMITS;
+    if (this.#leftMs > this.#roundMs * (1 - shortRoundShare) || !flow.isHeavy(nowMs)) return false;
+    return nowMs - this.#arrivedMs < arrivalMs || this.#active.hasLight(nowMs);
   }
 
   /** The pause after a long slice keeps a small request from meeting another one in each turn of the event loop. */
   #mustPause(flow: Flow, nowMs: number): boolean {
     if (nowMs >= this.#quietUntilMs || flow.longTime.at(nowMs) < SCHEDULER_LIMITS.longSliceMs / 2) return false;
     // A light flow has long slices too, when the garbage of a heavy one is collected in its slice.
-    const isLight =
-      flow.time.at(nowMs) < SCHEDULER_LIMITS.heavyMs && flow.longTime.at(nowMs) < SCHEDULER_LIMITS.heavyMs;
-    if (isLight && this.#waiting.some((other) => other.time.at(nowMs) >= SCHEDULER_LIMITS.heavyMs)) return false;
-    if (nowMs - this.#arrivedMs < SCHEDULER_LIMITS.arrivalMs) return true;
-    for (const other of this.#active) if (other.longTime.rank < flow.longTime.rank) return true;
-    return false;
+    const isLight = !flow.isHeavy(nowMs) && flow.longTime.at(nowMs) < SCHEDULER_LIMITS.heavyMs;
+    if (isLight && this.#active.hasHeavy(nowMs, ({ isWaiting }) => isWaiting)) return false;
+    return nowMs - this.#arrivedMs < SCHEDULER_LIMITS.arrivalMs || this.#active.hasShorter(flow);
   }
 }

@@ -3,7 +3,7 @@ import { sizeText } from '../../base/size-text.ts';
 import { USAGE_PATH } from '../../base/usage-report.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { RequestCharge } from '../accounts/charge.ts';
-import type { Lane } from '../accounts/flow.ts';
+import type { Flow, Lane } from '../accounts/flow.ts';
 import { isObjectHeartbeat } from '../accounts/heartbeats.ts';
 import { ACCOUNT_LIMITS } from '../accounts/limits.ts';
 import { accountName, isAdministrator, isComponent } from '../accounts/parties.ts';
@@ -12,6 +12,7 @@ import { ANONYMOUS } from '../authn/users.ts';
 import { ApiError } from '../errors.ts';
 import { headBytes } from '../http/header-budget.ts';
 import type { UserInfo } from '../request.ts';
+import { timeoutOf } from './deadline.ts';
 import type { Exchange, Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
@@ -36,7 +37,7 @@ export const chargedAnswers =
 
 /**
  * Charges a request to its user, and serves it in that user's time slices. It is rejected if the user holds too much
- * memory or has too long a queue, or if the server cannot afford it. Errors: ApiError 429.
+ * memory, if it waits too long, or if the server cannot afford it. Errors: ApiError 429.
  */
 export const chargedRequests =
   ({ accounts, shortages }: AccountParts): Filter =>
@@ -59,12 +60,28 @@ export const chargedRequests =
       );
     }
     charge.hold(sizeBytes);
-    const sinceMs = accounts.clock.nowMs();
-    await accounts.scheduler.wait(charge, accounts.arrivals.firstFlow(charge.flow, exchange));
-    if (request.signal.aborted || accounts.clock.nowMs() - sinceMs > ACCOUNT_LIMITS.maxWaitMs)
-      throw tooMany('too many requests of this user are waiting');
+    const flow = accounts.arrivals.firstFlow(charge.flow, exchange.info);
+    const waitedMs = request.inlet?.waitedMs ?? 0;
+    const sinceMs = accounts.clock.nowMs() - waitedMs;
+    checkWait(exchange, { flow, waitedMs });
+    await accounts.scheduler.wait(charge, flow, waitedMs);
+    checkWait(exchange, { flow, waitedMs: accounts.clock.nowMs() - sinceMs });
     return next(exchange);
   };
+
+/** Rejects a request whose client has given up, or probably would before the response. */
+function checkWait(
+  { request, query, isLongRunning }: Exchange,
+  { flow, waitedMs }: { flow: Flow; waitedMs: number },
+): void {
+  const { maxWaitMs, maxCommonWaitMs, minLateMs, lateShare } = ACCOUNT_LIMITS;
+  if (waitedMs > (flow.isCommon ? maxCommonWaitMs : maxWaitMs) || request.signal.aborted)
+    throw tooMany(
+      flow.isCommon ? 'too many requests of nodes are waiting' : 'too many requests of this user are waiting',
+    );
+  if (waitedMs > minLateMs && !isLongRunning && waitedMs > lateShare * timeoutOf(query))
+    throw tooMany('the server is too busy to respond within the timeout of this request');
+}
 
 /** A request that fails authentication is the anonymous user's. */
 function openCharge(accounts: Accounts, exchange: Exchange, { isHeartbeat }: { readonly isHeartbeat: boolean }) {

@@ -1,62 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as loopTurn } from 'node:timers/promises';
-import { Arrivals } from '../../../apiserver/accounts/arrivals.ts';
 import { Flow, type Lane } from '../../../apiserver/accounts/flow.ts';
 import { SCHEDULER_LIMITS } from '../../../apiserver/accounts/limits.ts';
-import { ScheduledJob, Scheduler } from '../../../apiserver/accounts/scheduler.ts';
+import { ScheduledJob } from '../../../apiserver/accounts/scheduler.ts';
 import { Prng } from '../../../base/prng.ts';
-import { Timers } from '../../../embed/timers.ts';
-import type { Clock } from '../../../io/interfaces.ts';
-import { Pacer, resume } from '../../../io/pacer.ts';
-import { machineClock } from '../../../server/process/machine.ts';
-
-/** A thread with the real event loop, on which only work takes time. Each idle turn of the loop takes 1 ms. */
-class Thread {
-  nowMs = 0;
-  busyMs = 0;
-  readonly #timers = new Timers();
-  readonly clock: Clock = {
-    ...machineClock,
-    nowMs: () => this.nowMs,
-    cpuMs: () => this.busyMs,
-    after: (delayMs, fire) => this.#timers.add(this.nowMs + delayMs, fire),
-    job: () => this.scheduler.running,
-  };
-  readonly scheduler: Scheduler = new Scheduler(this.clock);
-
-  work(costMs: number): void {
-    this.nowMs += costMs;
-    this.busyMs += costMs;
-  }
-
-  /** Serves a request whose slices are separated by waits for a socket. Returns its job. */
-  async serve(flow: Flow, slicesMs: readonly number[]): Promise<ScheduledJob> {
-    const job = new ScheduledJob(this.scheduler, flow);
-    this.scheduler.enter(flow);
-    await job.nextSlice();
-    for (const costMs of slicesMs) {
-      this.work(costMs);
-      await resume(job, loopTurn());
-    }
-    this.scheduler.leave(flow);
-    return job;
-  }
-
-  async run<T>(work: Promise<T>): Promise<T> {
-    let isDone = false;
-    const result = work.finally(() => {
-      isDone = true;
-    });
-    while (!isDone) {
-      const before = this.busyMs;
-      await loopTurn();
-      if (this.busyMs === before) this.nowMs++;
-      this.#timers.fireUntil(this.nowMs);
-    }
-    return result;
-  }
-}
+import { Pacer } from '../../../io/pacer.ts';
+import { Thread } from './thread.ts';
 
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
@@ -273,24 +223,24 @@ for (const [long, small] of [
 
 it('nodes that arrive at once renew their Leases first, and their lists still advance in order', async () => {
   const thread = new Thread();
-  const arrivals = new Arrivals(thread.clock);
+  const { arrivals } = thread.accounts;
   const slices: string[] = [];
   const serve = async (verb: string, node: number): Promise<void> => {
-    const job = new ScheduledJob(thread.scheduler, new Flow());
-    const first = arrivals.firstFlow(job.flow, { info: { verb }, user: { groups: ['system:nodes'] } });
+    const job = new ScheduledJob(thread.scheduler, new Flow({ isNode: true }));
+    const first = arrivals.firstFlow(job.flow, { verb });
     for (const flow of [first, job.flow]) {
       await thread.scheduler.wait(job, flow);
       thread.work(verb === 'list' ? 1 : 0.25);
-      slices.push(verb === 'list' ? `list ${node}` : verb);
+      if (verb === 'update' || flow === first) slices.push(verb === 'list' ? `list ${node}` : verb);
     }
   };
   arrivals.noteBurst();
   await thread.run(Promise.all(times(200, (node) => [serve('list', node), serve('update', node)]).flat()));
   const early = slices.slice(0, slices.lastIndexOf('update')).filter((slice) => slice !== 'update');
-  assert.ok(early.length >= 40 && early.length <= 60, `${early.length} slices of lists beside 400 of Leases`);
+  assert.ok(early.length >= 40 && early.length <= 80, `${early.length} lists began beside 400 slices of Leases`);
   assert.deepEqual(
-    slices.slice(-200),
-    times(200, (i) => `list ${100 + (i >> 1)}`),
+    slices.filter((slice) => slice !== 'update'),
+    times(200, (i) => `list ${i}`),
   );
 });
 
