@@ -56,6 +56,8 @@ export class ConnectionLife {
   #pingedAtMs: number | undefined;
   #sinceMs: number;
   #sweptStreamId = 0;
+  /** The input that waits for a turn. */
+  #waiting: Buffer | undefined;
 
   constructor(socket: Duplex, living: Living, options: LifeOptions) {
     this.#socket = socket;
@@ -72,7 +74,8 @@ export class ConnectionLife {
     const socket = this.#socket;
     socket.on('data', (chunk: Buffer) => {
       if (admit === undefined) this.#onData(chunk, push);
-      else void this.#readInTurns(chunk, push, admit);
+      else if (this.#waiting === undefined) void this.#readInTurns(chunk, push, admit);
+      else this.#append(this.#waiting, chunk);
     });
     socket.on('error', () => undefined); // 'close' follows.
     socket.on('end', () => socket.end());
@@ -109,9 +112,9 @@ export class ConnectionLife {
 
   /** Checks the connection's deadlines. Called every `sweepMs`. */
   sweep(nowMs: number): void {
-    // A busy connection may be inside another block at every sweep, and a paused one cannot finish its block.
+    // A busy connection may be inside another block at every sweep, and one whose input waits cannot finish its block.
     const { lastStreamId, isUnfinished } = this.#living;
-    const isStalled = isUnfinished && lastStreamId === this.#sweptStreamId && !this.#socket.isPaused();
+    const isStalled = isUnfinished && lastStreamId === this.#sweptStreamId && this.#waiting === undefined;
     this.#sweptStreamId = lastStreamId;
     if (this.isClosed) {
       if (nowMs - this.#sinceMs > HTTP2_LIMITS.closeGraceMs) this.destroy();
@@ -119,7 +122,7 @@ export class ConnectionLife {
       if (nowMs - this.#sinceMs > HTTP2_LIMITS.unfinishedTimeoutMs) this.destroy();
     } else {
       this.#sinceMs = nowMs;
-      this.#keepAlive(nowMs);
+      if (this.#waiting === undefined) this.#keepAlive(nowMs);
     }
   }
 
@@ -152,12 +155,20 @@ export class ConnectionLife {
 
   /** One read can hold a thousand requests, so it takes several turns. */
   async #readInTurns(chunk: Buffer, push: Push, admit: (sizeBytes: number) => Promise<void>): Promise<void> {
-    this.#socket.pause();
-    for (let rest: Buffer | undefined = chunk; rest !== undefined; ) {
-      await admit(rest.length);
-      rest = this.#onData(rest, push, HTTP2_LIMITS.framesPerTurn);
+    for (this.#waiting = chunk; this.#waiting !== undefined; ) {
+      await admit(this.#waiting.length);
+      this.#waiting = this.#onData(this.#waiting, push, HTTP2_LIMITS.framesPerTurn);
     }
     this.#socket.resume();
+  }
+
+  /**
+   * Go's client sends each frame by itself. If each needed a turn, a request would pass the queue of an overloaded server
+   * several times, and its cancellation would come too late.
+   */
+  #append(waiting: Buffer, chunk: Buffer): void {
+    if (waiting.length + chunk.length <= HTTP2_LIMITS.joinedInputBytes) this.#waiting = Buffer.concat([waiting, chunk]);
+    else this.#socket.pause().unshift(chunk);
   }
 
   #onData(chunk: Buffer, push: Push, maxFrames?: number): Buffer | undefined {

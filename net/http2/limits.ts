@@ -9,6 +9,8 @@ export const HTTP2_LIMITS = {
   maxFrameBytes: 16_384,
   /** A server whose connections take turns processes this many frames in each. */
   framesPerTurn: 64,
+  /** Further input joins that which waits for a turn, up to this size. */
+  joinedInputBytes: 4 * 1024,
   /** The size of our HPACK table, and the most that we use of the peer's. */
   headerTableBytes: 4_096,
   /**

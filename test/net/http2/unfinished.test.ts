@@ -57,3 +57,32 @@ for (const [what, first, next, isClosed] of CASES)
     }
     assert.equal(session.isClosed, isClosed);
   });
+
+test('frames that arrive while input waits for a turn share it, up to a size, and no ping expires meanwhile', async () => {
+  const [client, socket] = duplexPair();
+  const turns: (() => void)[] = [];
+  const seen: number[] = [];
+  const options = {
+    role: 'server',
+    maxStreams: 100,
+    streamWindowBytes: 65_536,
+    keepalive: { timeMs: 1, timeoutMs: 1, onlyInUse: false },
+    admitInput: () => new Promise<void>((resolve) => turns.push(resolve)),
+    onRequest: ({ id }: { readonly id: number }) => void seen.push(id),
+    onClosed: () => assert.fail('closed'),
+    onDefect: (error: unknown) => assert.fail(String(error)),
+  } as const;
+  const session = new Session(socket, options, new Sessions());
+  const long = headers(7, callFields('/'.padEnd(2 * HTTP2_LIMITS.joinedInputBytes, '~')));
+  for (const chunk of [OPENING, request(0), request(1), request(2), long, request(4)]) {
+    client.resume().write(chunk);
+    await turn();
+  }
+  for (let i = 1; i < 4; i++) session.sweep(Date.now() + i * HTTP2_LIMITS.unfinishedTimeoutMs);
+  for (const expected of [[1, 3, 5], [7], [9]]) {
+    assert.equal(turns.length, 1);
+    turns.pop()?.();
+    await turn();
+    assert.deepEqual(seen.splice(0), expected);
+  }
+});
