@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FLOW_SCHEMAS, PRIORITY_LEVELS } from '../../apiserver/api/flowcontrol/mandatory.ts';
 import { Fairness } from '../../apiserver/filters/fairness/fairness.ts';
+import { FAIRNESS_LIMITS } from '../../apiserver/filters/fairness/limits.ts';
 import type { SeatSource } from '../../apiserver/filters/fairness/seat-claims.ts';
 import { InFlight } from '../../apiserver/filters/in-flight.ts';
 import { parseRequest } from '../../apiserver/filters/request-info.ts';
@@ -35,11 +36,10 @@ class Master {
   claims = 0;
   delayMs = 5;
 
-  constructor(count: number, seats = 600) {
+  constructor(count: number, seats = 600, levels: typeof PRIORITY_LEVELS = PRIORITY_LEVELS) {
     this.sources = times(count, () => (count > 1 ? this.#createSource(count) : undefined));
     this.#processes = this.sources.map((source) => new Fairness({ seats, clock: this.clock, source }));
-    for (const each of this.#processes)
-      each.configure([...FLOW_SCHEMAS].map(objectOf), [...PRIORITY_LEVELS].map(objectOf));
+    for (const each of this.#processes) each.configure([...FLOW_SCHEMAS].map(objectOf), [...levels].map(objectOf));
   }
 
   async send(name: string, connection: number, { tookMs = 30_000, isHeartbeat = false } = {}): Promise<void> {
@@ -80,7 +80,7 @@ const SEATS = 366;
 
 for (const count of [1, 2, 4])
   describe(`the seats of ${count} processes`, () => {
-    // Each process may always run one request of a level.
+    // Each process may always run one request of a level that borrows without a limit.
     const assertNear = (seats: number, expected: number): void =>
       assert.ok(seats >= expected && seats < expected + count, `${seats} seats instead of ${expected}`);
 
@@ -129,6 +129,44 @@ for (const count of [1, 2, 4])
       assert.deepEqual([master.running, master.claims], [0, 0]);
     });
 
+    /** Returns a master on which service accounts have three seats, and borrow none. */
+    const limited = (type: 'Reject' | 'Queue'): Master => {
+      const queuing = { queues: 8, handSize: 2, queueLengthLimit: 50 };
+      const limitResponse = type === 'Queue' ? { type, queuing } : { type };
+      const spec = { nominalConcurrencyShares: 1, lendablePercent: 0, borrowingLimitPercent: 0, limitResponse };
+      return new Master(
+        count,
+        400,
+        new Map([...PRIORITY_LEVELS, ['workload-low', { type: 'Limited', limited: spec }]]),
+      );
+    };
+
+    it('of a level with a borrowing limit are exact, however its requests move between connections', async () => {
+      const master = limited('Reject');
+      for (let burst = 0; burst < 20; burst++) {
+        const [first, connections] = [master.prng.between(0, 3), master.prng.between(1, 4)];
+        times(24, (i) => master.send('sa', first + (i % connections), { tookMs: 1_000 }));
+        await master.clock.run(900);
+        assert.equal(master.running, 3);
+        await master.clock.runUntil(() => master.running === 0, 1_000);
+        // The others learn of a free seat with the next claim of its process.
+        await master.clock.run(FAIRNESS_LIMITS.claimMs + 2 * master.delayMs);
+      }
+      assert.equal(master.mostRunning, 3);
+    });
+
+    it('serve every connection, also if a level has fewer than there are processes', async () => {
+      const master = limited('Queue');
+      const keepSending = async (connection: number): Promise<never> => {
+        for (;;) await master.send(`sa${connection}`, connection, { tookMs: master.prng.between(50, 150) });
+      };
+      times(16, (i) => keepSending(i % 4));
+      await master.clock.run(10_000);
+      assert.deepEqual([master.mostRunning, master.rejected], [3, 0]);
+      const served = times(4, (i) => master.served.get(`sa${i}`) ?? 0);
+      assert.ok(Math.min(...served) > 40, String(served));
+    });
+
     it('are also shared without priority and fairness', async () => {
       for (const connections of [1, count]) {
         const { sources, clock } = new Master(count);
@@ -147,7 +185,10 @@ it('the seats of a process that has exited go to the others', async () => {
   const master = new Master(2);
   const { ledger, clock, sources } = master;
   const limits = { nominal: 600, least: 0, most: 600 };
-  ledger.grant({}, { total: 600, levels: new Map([['workload-low', { limits, held: 0, wanted: 600, flows: [] }]]) });
+  ledger.grant(
+    {},
+    { total: 600, levels: new Map([['workload-low', { limits, held: 0, needed: 600, wanted: 600, flows: [] }]]) },
+  );
   times(100, () => master.send('sa', 0));
   await clock.run(100);
   assert.equal(master.running, 1);

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { Heap } from '../../../base/heap.ts';
+import { LinkedSet } from '../../../base/linked-set.ts';
 import { FAIRNESS_LIMITS } from './limits.ts';
 
 /** How the requests of a priority level wait. */
@@ -17,11 +19,14 @@ export interface Waiting {
 }
 
 interface Queue<T> {
-  readonly waiting: T[];
+  readonly waiting: LinkedSet<T>;
   /** The seat-milliseconds that it has received, in the level's virtual time. The queue with the fewest is next. */
   served: number;
   /** Seats that its requests have now. */
   busy: number;
+  /** Of two queues that were served equally, the one that became active first is next. */
+  serial: number;
+  heapIndex: number;
 }
 
 /**
@@ -35,42 +40,76 @@ export class FairQueues<T extends Waiting> {
   readonly settings: QueueSettings;
   readonly #queues: Queue<T>[];
   /** The queues with waiting requests. */
-  readonly #active = new Set<Queue<T>>();
+  readonly #active = new Heap<Queue<T>>(
+    (a, b) => a.served < b.served || (a.served === b.served && a.serial < b.serial),
+  );
   readonly #places = new Map<T, Queue<T>>();
+  /** The number of waiting requests of each flow. */
+  readonly #flows = new Map<string, number>();
+  #seats = 0;
+  #serial = 0;
   #clock = 0;
 
   constructor(settings: QueueSettings) {
     this.settings = settings;
-    this.#queues = Array.from({ length: settings.queues }, () => ({ waiting: [], served: 0, busy: 0 }));
+    this.#queues = Array.from({ length: settings.queues }, () => ({
+      waiting: new LinkedSet(),
+      served: 0,
+      busy: 0,
+      serial: 0,
+      heapIndex: -1,
+    }));
   }
 
   get length(): number {
     return this.#places.size;
   }
 
+  /** The seats that the waiting requests need. */
+  get seats(): number {
+    return this.#seats;
+  }
+
+  /** Returns at most `limit` of the flows that wait. */
+  flows(limit: number): string[] {
+    const flows: string[] = [];
+    for (const flow of this.#flows.keys()) if (flows.push(flow) === limit) break;
+    return flows;
+  }
+
   /** Adds a request to the shortest queue of its flow. Returns that queue's new length, or 0 if it is full. */
   join(request: T, options: { readonly evenIfFull?: boolean } = {}): number {
     const queue = this.#shortest(request.flow);
     if (queue === undefined) return 0;
-    if (queue.waiting.length >= this.settings.lengthLimit && options.evenIfFull !== true) return 0;
-    if (queue.waiting.length === 0 && queue.busy === 0) queue.served = Math.max(queue.served, this.#clock);
-    queue.waiting.push(request);
-    this.#active.add(queue);
+    if (queue.waiting.size >= this.settings.lengthLimit && options.evenIfFull !== true) return 0;
+    if (queue.waiting.size === 0) {
+      if (queue.busy === 0) queue.served = Math.max(queue.served, this.#clock);
+      queue.serial = this.#serial++;
+      this.#active.place(queue);
+    }
+    queue.waiting.add(request);
     this.#places.set(request, queue);
-    return queue.waiting.length;
+    this.#flows.set(request.flow, (this.#flows.get(request.flow) ?? 0) + 1);
+    this.#seats += request.seats;
+    return queue.waiting.size;
   }
 
   /** Takes out a request that waits no longer. */
   remove(request: T): void {
     const queue = this.#places.get(request);
     if (queue === undefined) return;
-    queue.waiting.splice(queue.waiting.indexOf(request), 1);
-    this.#left(request, queue);
+    queue.waiting.delete(request);
+    this.#places.delete(request);
+    this.#seats -= request.seats;
+    const count = this.#flows.get(request.flow) ?? 0;
+    if (count > 1) this.#flows.set(request.flow, count - 1);
+    else this.#flows.delete(request.flow);
+    if (queue.waiting.size === 0) this.#active.delete(queue);
   }
 
   /** Returns the request that is next, or undefined if none waits. */
   next(): T | undefined {
-    return this.#first()?.waiting[0];
+    return this.#active.first?.waiting.first;
   }
 
   /**
@@ -80,21 +119,21 @@ export class FairQueues<T extends Waiting> {
   take(
     spread: ReadonlyMap<string, number>,
   ): { readonly request: T; readonly ended: (tookMs: number) => void } | undefined {
-    const queue = this.#first();
-    const request = queue?.waiting.shift();
+    const queue = this.#active.first;
+    const request = queue?.waiting.first;
     if (queue === undefined || request === undefined) return undefined;
-    this.#left(request, queue);
+    this.remove(request);
     this.#clock = Math.max(this.#clock, queue.served);
     const { seats } = request;
     const price = seats * (spread.get(request.flow) ?? 1);
     const expected = price * FAIRNESS_LIMITS.expectedMs;
-    queue.served += expected;
+    this.#charge(queue, expected);
     queue.busy += seats;
     return {
       request,
       ended: (tookMs) => {
         queue.busy -= seats;
-        queue.served += price * tookMs - expected;
+        this.#charge(queue, price * tookMs - expected);
       },
     };
   }
@@ -104,15 +143,9 @@ export class FairQueues<T extends Waiting> {
     return this.#places.keys();
   }
 
-  #left(request: T, queue: Queue<T>): void {
-    this.#places.delete(request);
-    if (queue.waiting.length === 0) this.#active.delete(queue);
-  }
-
-  #first(): Queue<T> | undefined {
-    let first: Queue<T> | undefined;
-    for (const queue of this.#active) if (first === undefined || queue.served < first.served) first = queue;
-    return first;
+  #charge(queue: Queue<T>, seatMs: number): void {
+    queue.served += seatMs;
+    if (queue.waiting.size > 0) this.#active.place(queue);
   }
 
   #shortest(flow: string): Queue<T> | undefined {
@@ -121,7 +154,7 @@ export class FairQueues<T extends Waiting> {
     for (const card of deal(hash(flow), this.settings)) {
       const queue = this.#queues[card];
       if (queue === undefined) continue;
-      const length = queue.waiting.length + queue.busy;
+      const length = queue.waiting.size + queue.busy;
       if (length < least) {
         least = length;
         best = queue;

@@ -25,8 +25,11 @@ export const FAIRNESS_LIMITS = {
   urgentClaimMs: 20,
   /** A request waits this long for the response, and is then judged by the previous grant. */
   claimTimeoutMs: 1_000,
+  /** A request that cannot be queued waits this long for seats that another process holds beyond its share. */
+  returnMs: 500,
   /** A claim names at most so many waiting flows of a level. */
   maxClaimedFlows: 64,
 } as const;
 
+assert(FAIRNESS_LIMITS.returnMs > 2 * FAIRNESS_LIMITS.claimMs, 'idle seats are returned within two claims');
 assert(FAIRNESS_LIMITS.waitPart > 1, 'a request that has waited needs time to be answered');

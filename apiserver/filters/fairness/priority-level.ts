@@ -15,6 +15,8 @@ export interface SeatLimits {
 /** The part of a level's seats that one of several processes may use. */
 export interface LevelGrant {
   readonly seats: number;
+  /** The seats that it will have once the other processes have returned their excess. */
+  readonly share: number;
   /** The number of processes in which each flow waits. */
   readonly spread: ReadonlyMap<string, number>;
 }
@@ -50,7 +52,7 @@ export class PriorityLevel {
   /** Number of requests in flight. */
   executing = 0;
   /** With several processes: this one's seats, and those of the requests that wait for the next grant. */
-  grant: LevelGrant = { seats: 0, spread: new Map() };
+  grant: LevelGrant = { seats: 0, share: 0, spread: new Map() };
   askedSeats = 0;
   #peakSeats = 0;
   #lastPeakSeats = 0;

@@ -9,6 +9,8 @@ export interface LevelClaim {
   readonly limits: SeatLimits;
   /** The seats that it uses, or may use until the response. */
   readonly held: number;
+  /** The seats of its present requests, and those that it would keep for the next ones too. */
+  readonly needed: number;
   readonly wanted: number;
   /** The flows that wait in its queues. */
   readonly flows: readonly string[];
@@ -48,6 +50,7 @@ export class SeatClaims {
   #answered = new Cancellation();
   #pause = new Cancellation();
   #isClaiming = false;
+  #isLate = false;
 
   constructor(pool: ClaimedPool, { source, clock }: { readonly source: SeatSource; readonly clock: Clock }) {
     this.#pool = pool;
@@ -55,13 +58,28 @@ export class SeatClaims {
     this.#clock = clock;
   }
 
-  /** Claims further seats, and calls `decide` when the source has responded or is late. */
+  /** Whether the source has failed to respond to the latest claim in time. */
+  get isLate(): boolean {
+    return this.#isLate;
+  }
+
+  /**
+   * Claims further seats, and calls `decide` when the source has responded or is late. A request that cannot be queued
+   * also waits briefly for the seats that another process is due to return: they are probably idle.
+   */
   async ask<T>(level: PriorityLevel, seats: number, decide: () => T): Promise<Awaited<T>> {
+    const endMs = this.#clock.nowMs() + FAIRNESS_LIMITS.returnMs;
+    const awaitsReturn = ({ grant, mayWait, seats: used }: PriorityLevel): boolean =>
+      !mayWait && grant.seats < grant.share && used + seats > grant.seats && this.#clock.nowMs() < endMs;
     level.askedSeats += seats;
-    const answered = sleep(this.#clock, FAIRNESS_LIMITS.claimTimeoutMs, this.#answered);
     this.#pause.abort();
-    if (!this.#isClaiming) void this.#keepClaiming();
-    await answered;
+    do {
+      const answered = this.#answered;
+      const waiting = sleep(this.#clock, FAIRNESS_LIMITS.claimTimeoutMs, answered);
+      if (!this.#isClaiming) void this.#keepClaiming();
+      await waiting;
+      this.#isLate ||= !answered.aborted;
+    } while (awaitsReturn(level));
     level.askedSeats -= seats;
     return await decide();
   }
@@ -74,6 +92,7 @@ export class SeatClaims {
       const levels = this.#describeLevels();
       const grant = await this.#source.claimSeats({ total: this.#pool.total, levels }).catch(() => undefined);
       for (const level of this.#pool.levels) level.grant = grant?.get(level.name) ?? level.grant;
+      this.#isLate = grant === undefined;
       this.#pool.dispatch();
       answered.abort();
       const isChanging = [...levels].some(
@@ -88,15 +107,15 @@ export class SeatClaims {
     const levels = new Map<string, LevelClaim>();
     const nowMs = this.#clock.nowMs();
     for (const level of this.#pool.levels) {
-      const { name, limits, seats, askedSeats, grant } = level;
+      const { name, limits, seats, askedSeats, grant, queues } = level;
       if (limits === undefined) continue;
-      const waiting = [...(level.queues?.all() ?? [])];
-      const needed = waiting.reduce((sum, request) => sum + request.seats, seats + askedSeats);
+      const needed = seats + askedSeats + (queues?.seats ?? 0);
       levels.set(name, {
         limits,
         held: Math.max(seats, grant.seats),
+        needed,
         wanted: Math.max(needed, level.recentSeats(nowMs)),
-        flows: [...new Set(waiting.map(({ flow }) => flow))].slice(0, FAIRNESS_LIMITS.maxClaimedFlows),
+        flows: queues?.flows(FAIRNESS_LIMITS.maxClaimedFlows) ?? [],
       });
     }
     return levels;

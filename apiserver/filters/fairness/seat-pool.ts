@@ -88,8 +88,11 @@ export class SeatPool {
     const { limits } = level;
     if (limits === undefined) return true;
     const wanted = level.seats + seats;
-    // One request may always run, so that no process depends on the progress of another.
-    if (this.claims !== undefined) return wanted <= level.grant.seats || (level.seats === 0 && limits.nominal > 0);
+    if (this.claims !== undefined) {
+      // One request runs without a grant, so that it waits for no other process. A level's borrowing limit is exact, though.
+      const mayRunOne = limits.most > this.total || level.grant.seats > 0 || this.claims.isLate;
+      return wanted <= level.grant.seats || (level.seats === 0 && limits.nominal > 0 && mayRunOne);
+    }
     if (wanted <= limits.least) return true;
     if (wanted > limits.most) return false;
     // A request that needs more seats than are free must not starve behind narrower ones.

@@ -16,10 +16,14 @@ export const WORKER_LIMITS = {
    * balancers find the master ready, and so leave the worker's clients waiting.
    */
   silentHeartbeats: 6,
+  /** Seats that cannot be divided evenly move to other workers after so many grants. */
+  grantsPerTurn: 32,
   /** The default deadline of a call between the processes. */
   callMs: 60_000,
   /** How long /metrics and the usage report wait for further workers after the first. */
   reportMs: 1_000,
+  /** How long a worker whose KMS plugin fails waits for the others to provide a seed. */
+  seedMs: 2_000,
   /** A worker gets no connections while it has been silent, or has not taken the previous one, for so long. */
   silentMs: 1_000,
   handOverMs: 100,

@@ -1,5 +1,6 @@
 import type { LevelGrant } from '../../../apiserver/filters/fairness/priority-level.ts';
 import type { LevelClaim, SeatClaim, SeatGrant } from '../../../apiserver/filters/fairness/seat-claims.ts';
+import { WORKER_LIMITS } from './limits.ts';
 
 /**
  * Grants a master's seats to its processes. Levels get the seats that they would have in one process, and a level's
@@ -8,6 +9,7 @@ import type { LevelClaim, SeatClaim, SeatGrant } from '../../../apiserver/filter
 export class SeatLedger {
   /** The latest claims of each process. Their `held` includes the response. */
   readonly #claims = new Map<object, ReadonlyMap<string, LevelClaim>>();
+  #grants = 0;
 
   grant(process: object, { total, levels }: SeatClaim): SeatGrant {
     const own = new Map(levels);
@@ -17,13 +19,14 @@ export class SeatLedger {
       return { least, most: Math.min(most, this.#sum(name, 'wanted')), weight: Math.max(1, nominal) };
     });
     const grants = new Map<string, LevelGrant>();
+    const turn = Math.floor(this.#grants++ / WORKER_LIMITS.grantsPerTurn);
     for (const [name, claim] of levels) {
-      const { seats: fair, spread } = shareOf(claim, this.#claimsOf(name), shares.get(name) ?? 0);
+      const { share, spread } = shareOf(claim, rotated(this.#claimsOf(name), turn), shares.get(name) ?? 0);
       const free = this.#limitNow(name, claim, { total, levels }) - this.#sum(name, 'held');
       // Beyond the limit, all would otherwise give up the same excess.
-      const seats = Math.min(fair, claim.held + Math.max(0, free));
+      const seats = Math.min(share, claim.held + Math.max(0, free));
       own.set(name, { ...claim, held: Math.max(claim.held, seats) });
-      grants.set(name, { seats, spread });
+      grants.set(name, { seats, share, spread });
     }
     return grants;
   }
@@ -50,16 +53,22 @@ export class SeatLedger {
   }
 }
 
-/** Returns one claim's part of a level's seats. Each waiting flow has the same weight, however many processes it uses. */
-function shareOf(own: LevelClaim, all: readonly LevelClaim[], seats: number): LevelGrant {
+/** Seats that cannot be divided evenly go to the first claims, so each must be first at times. */
+const rotated = <T>(items: readonly T[], turn: number): readonly T[] =>
+  items.map((_, i) => items[(i + turn) % items.length] as T);
+
+/**
+ * Returns one claim's part of a level's seats. Present requests come first, and each waiting flow has the same weight,
+ * however many processes it uses.
+ */
+function shareOf(own: LevelClaim, all: readonly LevelClaim[], seats: number): Omit<LevelGrant, 'seats'> {
   const spread = new Map<string, number>();
   for (const flow of all.flatMap(({ flows }) => flows)) spread.set(flow, (spread.get(flow) ?? 0) + 1);
-  const parts = divide(seats, all, ({ wanted, flows }) => ({
-    least: 0,
-    most: wanted,
-    weight: flows.reduce((sum, flow) => sum + 1 / (spread.get(flow) ?? 1), 0) || 1,
-  }));
-  return { seats: parts.get(own) ?? 0, spread };
+  const weightOf = ({ flows }: LevelClaim): number =>
+    flows.reduce((sum, flow) => sum + 1 / (spread.get(flow) ?? 1), 0) || 1;
+  const needs = divide(seats, all, (claim) => ({ least: 0, most: claim.needed, weight: weightOf(claim) }));
+  const parts = divide(seats, all, (claim) => ({ least: needs.get(claim) ?? 0, most: claim.wanted, weight: 1 }));
+  return { share: parts.get(own) ?? 0, spread };
 }
 
 interface Demand {
