@@ -15,6 +15,12 @@ export interface FollowedEncryption {
   stop(): void;
 }
 
+/** The other processes of a server, with which it shares the seeds that its KMS plugins have decrypted. */
+export interface SeedSharing {
+  findSeed(id: string): Promise<Buffer | undefined>;
+  offerSeeds(knownSeed: (id: string) => Buffer | undefined): void;
+}
+
 /** The master of a server. */
 export interface KmsSupervisor {
   /** Chooses the seeds that the plugins write with. Called before each check of their health. */
@@ -27,6 +33,7 @@ interface Environment extends KmsIo {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly supervisor?: KmsSupervisor | undefined;
+  readonly workers?: SeedSharing | undefined;
 }
 
 /**
@@ -35,9 +42,10 @@ interface Environment extends KmsIo {
  */
 export function followEncryption(settings: EncryptionSettings, environment: Environment): FollowedEncryption {
   const { isReloaded } = settings;
-  const { clock, logger, supervisor } = environment;
-  const read = (): Encryption => settings.read(environment);
+  const { clock, logger, supervisor, workers } = environment;
+  const read = (): Encryption => settings.read({ ...environment, findSeed: workers && ((id) => workers.findSeed(id)) });
   let current = read();
+  workers?.offerSeeds((id) => current.plugins.map((plugin) => plugin.knownSeed(id)).find((seed) => seed !== undefined));
   let newest = current;
   let hasFailed = false;
   let onHealthy = (): void => undefined;

@@ -18,7 +18,7 @@ import { machineClock } from '../process/machine.ts';
 import { type AuditWriter, openAudit } from './audit.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { type ClusterKeys, keysIn, loadCredentials } from './credentials.ts';
-import { followEncryption, type KmsSupervisor } from './encryption.ts';
+import { followEncryption, type KmsSupervisor, type SeedSharing } from './encryption.ts';
 import { followFiles } from './follow-files.ts';
 import { hostEmbedded, hostInOwnProcess, type Supervision } from './hosting.ts';
 import { connectOtherStores } from './other-stores.ts';
@@ -40,7 +40,7 @@ export interface RunOptions extends Supervision {
   readonly silentServers?: ApiServerOptions['silentServers'];
   readonly readinessHeaders?: ApiServerOptions['readinessHeaders'];
   readonly guarded?: ApiServerOptions['guarded'];
-  readonly worker?: (ApiServerOptions['worker'] & AuditWriter) | undefined;
+  readonly worker?: (ApiServerOptions['worker'] & AuditWriter & SeedSharing) | undefined;
   readonly takePort?: ApiServerOptions['takePort'];
   /** Changes what the audit log records. */
   readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
@@ -79,7 +79,13 @@ export async function runApiServer(
     components.defer(() => others?.close());
     const encryption =
       settings.encryption &&
-      followEncryption(settings.encryption, { ...nodeKms, clock: machineClock, logger, supervisor: options.kms });
+      followEncryption(settings.encryption, {
+        ...nodeKms,
+        clock: machineClock,
+        logger,
+        supervisor: options.kms,
+        workers: options.worker,
+      });
     components.defer(() => encryption?.stop());
     const archive = options.archive && openPastArchive(options.archive);
     components.defer(() => archive?.close());

@@ -22,6 +22,8 @@ export interface KmsSettings extends PluginAddress {
 export interface KmsIo {
   readonly clock: { nowMs(): number };
   readonly callKms: typeof callPlugin;
+  /** Asks the server's other processes for their `knownSeed`. It never rejects. */
+  readonly findSeed?: ((id: string) => Promise<Buffer | undefined>) | undefined;
 }
 
 /** This machine. */
@@ -138,6 +140,12 @@ export class KmsProvider implements ValueTransformer {
     return undefined;
   }
 
+  /** Returns a seed that the plugin has decrypted. */
+  knownSeed(id: string): Buffer | undefined {
+    const known = this.#seeds.get(id);
+    return Buffer.isBuffer(known) ? known : undefined;
+  }
+
   /** Makes the next `check` create a new seed, although the key ID is the same. */
   discardSeed(): void {
     this.#writing = undefined;
@@ -193,11 +201,19 @@ export class KmsProvider implements ValueTransformer {
     const known = this.#seeds.get(id);
     if (Buffer.isBuffer(known)) return known;
     if (known instanceof Promise) throw new KeyPending(known);
-    const failure = this.#fresh(known) ?? this.#fresh(this.#outage);
+    const failure = this.#fresh(known) ?? (this.#io.findSeed === undefined ? this.#fresh(this.#outage) : undefined);
     if (failure !== undefined) throw new KeyUnavailable(failure.problem, failure.fault);
-    const fetched = this.#fetch(wrapped).then((result) => this.#seeds.adopt(id, result, SEED_BYTES));
+    const fetched = this.#obtain(wrapped).then((result) => this.#seeds.adopt(id, result, SEED_BYTES));
     this.#seeds.adopt(id, fetched, SEED_BYTES);
     throw new KeyPending(fetched);
+  }
+
+  /** If the plugin fails, another process may still have the seed. All must then read the same values. */
+  async #obtain(wrapped: WrappedSeed): Promise<Buffer | Failure> {
+    const result = this.#fresh(this.#outage) ?? (await this.#fetch(wrapped));
+    if (Buffer.isBuffer(result)) return result;
+    const found = await this.#io.findSeed?.(idOf(wrapped));
+    return found ?? { ...result, untilMs: this.#io.clock.nowMs() + KMS_LIMITS.failureMs };
   }
 
   /**

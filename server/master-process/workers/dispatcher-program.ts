@@ -11,6 +11,7 @@ import { Acceptor } from './acceptor.ts';
 import { AuditFiles } from './audit-files.ts';
 import { type Handlers, openChannel } from './channel.ts';
 import type { ProcessEvent } from './lifecycle-types.ts';
+import { WORKER_LIMITS } from './limits.ts';
 import { WorkerPool } from './pool.ts';
 import type { DispatcherCalls, MasterCalls, PoolCalls } from './protocol.ts';
 import { poolReports } from './reports.ts';
@@ -62,6 +63,11 @@ async function dispatch({ log, record, workers: count = 1 }: Assignment, compone
         seats.keepOnly(pool.running);
         return seats.grant(worker, claim);
       },
+      findSeed: (id) =>
+        findSeed(
+          id,
+          pool.running.filter((other) => other !== worker),
+        ),
       openAudit: (file) => audit.open(worker.index, file),
       appendAudit: (lines) => audit.append(worker.index, lines),
     };
@@ -75,4 +81,11 @@ async function dispatch({ log, record, workers: count = 1 }: Assignment, compone
   components.defer(() => audit.close());
   components.defer(() => pool.stop());
   pool.start();
+}
+
+/** Returns the first seed that one of the workers has. */
+function findSeed(id: string, workers: readonly WorkerProcess[]): Promise<Buffer | undefined> {
+  const ask = async (worker: WorkerProcess): Promise<Buffer> =>
+    (await worker.call('knownSeed', id, { timeoutMs: WORKER_LIMITS.seedMs })) ?? Promise.reject(new RangeError(id));
+  return Promise.any(workers.map(ask)).catch(() => undefined);
 }

@@ -27,6 +27,8 @@ export type DispatcherCalls = {
   stopListening(none: null): void;
   exchange(state: WorkerState): OthersState;
   claimSeats(claim: SeatClaim): SeatGrant;
+  /** Returns a KMS seed that another worker has. */
+  findSeed(id: string): Buffer | undefined;
   openAudit(file: LogFileSettings): void;
   /** Returns the error of each line, or null if it was written. */
   appendAudit(lines: readonly Buffer[]): readonly (string | null)[];
@@ -43,6 +45,7 @@ export type WorkerCalls = {
   shed(connections: number): void;
   /** Announces a SIGTERM that is for this worker alone, and asks all its clients to connect again. */
   retire(none: null): void;
+  knownSeed(id: string): Buffer | undefined;
   metrics(none: null): string | undefined;
   indicators(none: null): string | undefined;
   usage(none: null): UsageReport | undefined;

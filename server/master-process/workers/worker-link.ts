@@ -12,6 +12,7 @@ import type { SeatClaim, SeatGrant } from '../../../apiserver/filters/fairness/s
 import type { OpenPort } from '../../../apiserver/http/port.ts';
 import type { SharedPort } from '../../../apiserver/http/serve.ts';
 import { sleep } from '../../../io/timers.ts';
+import type { SeedSharing } from '../../apiserver/encryption.ts';
 import type { SharedEnforcement } from '../../master/revocation/guard.ts';
 import { machineClock } from '../../process/machine.ts';
 import type { MemoryMonitor } from '../../process/memory-monitor.ts';
@@ -23,7 +24,7 @@ import { UNREPORTED } from './shared-state.ts';
 import { WorkerClients } from './worker-clients.ts';
 
 /** A worker's link to the dispatcher, through which it gets its connections and shares its state. */
-export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
+export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement, SeedSharing {
   readonly index: number;
   readonly count: number;
   isReplaced = false;
@@ -35,6 +36,7 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
   /** The latest exchange, which may be in progress. */
   #exchanged: Promise<void> | undefined;
   #own: (ServerReports & { readonly accounts: Accounts }) | undefined;
+  #knownSeed: ((id: string) => Buffer | undefined) | undefined;
 
   constructor({ index, count }: WorkerSlot, memory: MemoryMonitor) {
     this.index = index;
@@ -49,6 +51,7 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
         // The watches end only now, so that clients open the next ones on their new connections.
         return sleep(machineClock, WORKER_LIMITS.lingerMs);
       },
+      knownSeed: (id) => this.#knownSeed?.(id),
       metrics: () => this.#own?.metrics(),
       indicators: () => this.#own?.indicators(),
       usage: () => this.#own?.usage(),
@@ -67,6 +70,14 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement {
 
   claimSeats(claim: SeatClaim): Promise<SeatGrant> {
     return this.#call('claimSeats', claim);
+  }
+
+  findSeed(id: string): Promise<Buffer | undefined> {
+    return this.#call('findSeed', id, { timeoutMs: 2 * WORKER_LIMITS.seedMs }).catch(() => undefined);
+  }
+
+  offerSeeds(knownSeed: (id: string) => Buffer | undefined): void {
+    this.#knownSeed = knownSeed;
   }
 
   share(own: ServerReports, accounts: Accounts): ServerReports {

@@ -30,8 +30,13 @@ async function setUp(t: TestContext) {
   t.after(() => folder.remove());
   await plugin.start();
   const time = { nowMs: 0 };
-  const open = (timeoutMs = 30_000) =>
-    new KmsProvider({ name: 'vault', socket, timeoutMs }, { ...nodeKms, clock: { nowMs: () => time.nowMs } });
+  const open = (timeoutMs = 30_000, other?: KmsProvider) => {
+    const findSeed = other && (async (id: string) => other.knownSeed(id));
+    return new KmsProvider(
+      { name: 'vault', socket, timeoutMs },
+      { ...nodeKms, findSeed, clock: { nowMs: () => time.nowMs } },
+    );
+  };
   return { plugin, time, open };
 }
 
@@ -74,6 +79,19 @@ test('during an outage, known seeds keep reading, and write for three minutes', 
   await plugin.start();
   time.nowMs += KMS_LIMITS.failureMs;
   for (const stored of [foreign, await write(provider)]) assert.deepEqual((await read(provider, stored)).value, WORD);
+});
+
+test('during an outage, a process reads exactly the values that another one can', async (t) => {
+  const { plugin, open } = await setUp(t);
+  const first = open();
+  const second = open(undefined, first);
+  const [own, seen, unseen] = [await write(first), await write(open()), await write(open())];
+  await read(first, seen);
+  plugin.stop();
+  for (const provider of [first, second]) {
+    await assert.rejects(read(provider, unseen), /did not decrypt the key/);
+    for (const stored of [own, seen]) assert.deepEqual((await read(provider, stored)).value, WORD);
+  }
 });
 
 test('a plugin that reports an error keeps the seed in use for as long as it names its key', async (t) => {
