@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { BACKUP_HELP, benchBackup } from './backup/main.ts';
 import { BASELINE_HELP, benchBaseline } from './baseline/main.ts';
+import { BURST_HELP, benchBurst } from './burst/main.ts';
 import { benchCluster, CLUSTER_HELP } from './cluster/main.ts';
 import { benchCrash, CRASH_HELP } from './crash/main.ts';
 import { benchDevices, DEVICES_HELP } from './devices/main.ts';
@@ -101,6 +102,7 @@ function reportOf({ machine, loads, growth }: Results): string {
 const COMMANDS = new Map([
   ['backup', { help: BACKUP_HELP, run: benchBackup }],
   ['baseline', { help: BASELINE_HELP, run: benchBaseline }],
+  ['burst', { help: BURST_HELP, run: benchBurst }],
   ['cluster', { help: CLUSTER_HELP, run: benchCluster }],
   ['crash', { help: CRASH_HELP, run: benchCrash }],
   ['devices', { help: DEVICES_HELP, run: benchDevices }],

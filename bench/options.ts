@@ -18,6 +18,7 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   npm run bench -- crash                               the start of a member with a million keys after SIGKILL
   npm run bench -- idle                                the CPU time of idle masters, of their starts and of keelson status
   npm run bench -- master-loss                         one of three masters is killed under many kubelets
+  npm run bench -- burst                               5,000 kubelets reconnect to one master at once, beside Kubernetes
   npm run bench -- secrets                             a master's memory with 1 GB of Secrets
   npm run bench -- envelope                            a master at full size: see npm run bench -- envelope --help
   npm run bench -- baseline CHECKOUT                   this build beside another: see npm run bench -- baseline --help

@@ -7,7 +7,9 @@ import { type Codec, JSON_CODEC } from '../kube/codecs.ts';
 export const nodeName = (index: number): string => `node-${index}`;
 export const tokenOf = (node: string): string => `the-token-of-${node}`;
 
-export type ClientOptions = Partial<Pick<ApiTarget, 'token' | 'cert' | 'key' | 'drains' | 'handshakeTimeoutMs'>>;
+export type ClientOptions = Partial<
+  Pick<ApiTarget, 'token' | 'cert' | 'key' | 'drains' | 'handshakeTimeoutMs' | 'localAddress'>
+>;
 
 /** One connection to whichever master accepts it, as a client behind a load balancer has. */
 export class Client {

@@ -45,7 +45,8 @@ export class Kubelet {
   #longestGapMs = 0;
   #nextListMs = 0;
   readonly #client: Client;
-  readonly #watching = new Set<string>();
+  /** The paths of the open watches, each with the function that makes it expire. */
+  readonly #watching = new Map<string, () => void>();
   /** Whether the lease has been renewed on the current connection. */
   #isRenewed = false;
   #lease: ApiObject | undefined;
@@ -83,6 +84,17 @@ export class Kubelet {
   resetMeasures(): void {
     this.wasUnready = false;
     this.#longestGapMs = 0;
+  }
+
+  /** Closes its connection, as the loss of its master does. */
+  disconnect(): Promise<void> {
+    return this.#client.close();
+  }
+
+  /** Ends each watch as 410 Gone does after a compaction, so that it lists again. */
+  expireWatches(): void {
+    for (const expire of this.#watching.values()) expire();
+    this.#watching.clear();
   }
 
   /** Registers the node, and then works until the thread ends. */
@@ -126,11 +138,11 @@ export class Kubelet {
   }
 
   async #renew(): Promise<boolean> {
-    const path = `${LEASES}/${this.#name}`;
+    const path = `${LEASES}/${this.#name}?timeout=10s`;
     const lease = this.#lease ?? (await this.#client.read<ApiObject>(path));
     if (lease === undefined) return false;
     const renewTime = new Date().toISOString().replace('Z', '000Z');
-    const { status, bytes } = await this.#client.send('PUT', `${path}?timeout=10s`, {
+    const { status, bytes } = await this.#client.send('PUT', path, {
       ...lease,
       spec: { ...lease.spec, renewTime },
     });
@@ -173,9 +185,16 @@ export class Kubelet {
       if (type === 'ADDED' || type === 'MODIFIED') onObject(object);
     });
     const onData = (bytes: Buffer): void => void (this.#watching.has(path) && read(bytes));
-    const onStatus = (code: number): void => void (code === 200 && this.#watching.add(path));
+    let stream = 0;
+    const expire = (): void => {
+      version = undefined;
+      connection.abort(stream);
+    };
+    const onStatus = (code: number): void => void (code === 200 && this.#watching.set(path, expire));
     const url = `${path}&watch=true&allowWatchBookmarks=true&resourceVersion=${from}`;
-    const status = await new Promise((onEnd) => connection.request('GET', url, undefined, { onStatus, onData, onEnd }));
+    const status = await new Promise((onEnd) => {
+      stream = connection.request('GET', url, undefined, { onStatus, onData, onEnd });
+    });
     this.#watching.delete(path);
     if (connection.isClosed && this.#isRenewed) {
       this.#isRenewed = false;

@@ -1,4 +1,4 @@
-import { connect, createSecureContext, type TLSSocket } from 'node:tls';
+import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { ErrorCode, Flag, FrameType } from '../../net/http2/protocol.ts';
 import { FrameConnection } from '../frame-connection.ts';
 
@@ -25,6 +25,8 @@ export interface ApiTarget {
   /** A client certificate and its key, as PEM. */
   readonly cert?: string;
   readonly key?: string;
+  /** Default: the kernel's choice. */
+  readonly localAddress?: string;
   /** Default: the handshake has no deadline. */
   readonly handshakeTimeoutMs?: number;
   /** Whether open requests continue after a GOAWAY, as in Go's client. Default: the connection is closed. */
@@ -44,8 +46,15 @@ const CANCEL = Buffer.from([0, 0, 0, ErrorCode.CANCEL]);
 const FIRST_DYNAMIC = 62;
 /** Go's clients send an X25519 key. A machine's OpenSSL may prefer P-384, which costs a server 4 times as much. */
 const KEY_EXCHANGE = { ecdhCurve: 'X25519:P-256' };
-/** Shared, because a context costs more than a handshake. It trusts nothing, so no time is spent on signatures of CAs. */
-const WITHOUT_CERTIFICATE = createSecureContext({ ca: [], ...KEY_EXCHANGE });
+/** By certificate. They are kept, because a context costs more than a handshake. */
+const contexts = new Map<string | undefined, SecureContext>();
+
+/** The context trusts nothing, so no time is spent on signatures of CAs. */
+function contextOf({ cert, key }: ApiTarget): SecureContext {
+  const context = contexts.get(cert) ?? createSecureContext({ ca: [], cert, key, ...KEY_EXCHANGE });
+  contexts.set(cert, context);
+  return context;
+}
 
 /**
  * The requests of a load generator to an API server, over TLS; responses are drained without parsing. The fields that
@@ -78,10 +87,9 @@ export class ApiConnection extends FrameConnection {
   /** Rejects when no server listens, or when the server does not speak HTTP/2. */
   static open(target: ApiTarget): Promise<ApiConnection> {
     return new Promise((resolve, reject) => {
-      const { host, port, cert, key } = target;
-      const identity =
-        cert === undefined ? { secureContext: WITHOUT_CERTIFICATE } : { ca: [], cert, key, ...KEY_EXCHANGE };
-      const socket = connect({ host, port, ...identity, ALPNProtocols: ['h2'], rejectUnauthorized: false });
+      const { host, port, localAddress } = target;
+      const options = { host, port, localAddress, secureContext: contextOf(target) };
+      const socket = connect({ ...options, ALPNProtocols: ['h2'], rejectUnauthorized: false });
       socket.once('error', reject);
       socket.setTimeout(target.handshakeTimeoutMs ?? 0, () => socket.destroy(new Error('the handshake timed out')));
       socket.once('secureConnect', () => {
@@ -115,18 +123,28 @@ export class ApiConnection extends FrameConnection {
     if (this.#requests.delete(stream)) this.frame(FrameType.RST_STREAM, 0, stream, CANCEL);
   }
 
+  /** Cancels a request, which then ends with the status 0. */
+  abort(stream: number): void {
+    if (this.#requests.has(stream)) this.frame(FrameType.RST_STREAM, 0, stream, CANCEL);
+    this.#finish(stream, 0);
+  }
+
   /** Returns the complete response, for requests that are not measured. */
   async fetch(method: Method, path: string, body?: object): Promise<{ status: number; body: string }> {
     const { status, bytes } = await this.exchange(method, path, body && Buffer.from(JSON.stringify(body)));
     return { status, body: bytes.toString('utf8') };
   }
 
-  /** Like `fetch`, for bodies in any encoding. */
+  /** Like `fetch`, for bodies in any encoding. As in client-go, a request is cancelled after its `timeout=` in seconds. */
   async exchange(method: Method, path: string, body?: Uint8Array): Promise<{ status: number; bytes: Buffer }> {
     const parts: Buffer[] = [];
+    const seconds = /[?&]timeout=(\d+)s/.exec(path)?.[1];
+    let timer: NodeJS.Timeout | undefined;
     const status = await new Promise<number>((onEnd) => {
-      this.request(method, path, body, { onData: (bytes) => parts.push(Buffer.from(bytes)), onEnd });
+      const stream = this.request(method, path, body, { onData: (bytes) => parts.push(Buffer.from(bytes)), onEnd });
+      if (seconds !== undefined) timer = setTimeout(() => this.abort(stream), 1_000 * Number(seconds));
     });
+    clearTimeout(timer);
     return { status, bytes: Buffer.concat(parts) };
   }
 
