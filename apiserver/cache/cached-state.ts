@@ -5,6 +5,7 @@ import { objectPath } from '../store/keys.ts';
 import { unreadableObject } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { Indexes } from './indexes.ts';
+import { CACHE_LIMITS } from './limits.ts';
 import { Packer, type PackingLimits } from './packer.ts';
 import { ObjectsByPath } from './sorted-objects.ts';
 import { type Change, isUnreadable, type Place, type UnreadableEntry } from './store-source.ts';
@@ -23,6 +24,8 @@ export class CachedState {
   readonly indexes: Indexes;
   /** The size of the objects of each namespace. */
   readonly namespaceBytes = new Map<string, number>();
+  /** An estimate of its memory, without packing. */
+  heldBytes = 0;
   readonly #packer: Packer;
   readonly #packing: PackingLimits | undefined;
   readonly #clock: Clock;
@@ -107,11 +110,13 @@ export class CachedState {
   #set(entry: Kept): void {
     this.objects.set(entry);
     if (entry instanceof Entry) this.#packer.add(entry);
+    this.heldBytes += memoryOf(entry);
     this.#count(entry.namespace, entry.sizeBytes);
   }
 
   #release(entry: Kept): void {
     if (entry instanceof Entry) this.#packer.remove(entry);
+    this.heldBytes -= memoryOf(entry);
     this.#count(entry.namespace, -entry.sizeBytes);
   }
 
@@ -122,6 +127,9 @@ export class CachedState {
     else this.namespaceBytes.set(namespace, known + sizeBytes);
   }
 }
+
+const memoryOf = (entry: Kept): number =>
+  entry instanceof Entry ? CACHE_LIMITS.entryBytes + entry.sizeBytes : entry.heldBytes;
 
 const pathOf = ({ namespace, name }: Place): string => objectPath(namespace, name);
 

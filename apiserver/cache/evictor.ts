@@ -62,7 +62,7 @@ export class Evictor implements ValueHolder, LoadTarget {
 
   /** Keeps all objects whole from now on. Returns false if it is too late for that. */
   pin(): boolean {
-    if (this.#detail === 'keys' || this.#hasEvicted) return false;
+    if (this.#detail === 'events' || this.#detail === 'keys' || this.#hasEvicted) return false;
     this.#detail = 'objects';
     this.#releaseAll();
     return true;

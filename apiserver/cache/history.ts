@@ -99,6 +99,11 @@ export class History {
     return this.#events.slice(firstAfter(this.#events, revision));
   }
 
+  /** Returns the length of `since`. */
+  countSince(revision: number): number | undefined {
+    return revision < this.#start ? undefined : this.#events.length - firstAfter(this.#events, revision);
+  }
+
   dropOldest({ isFull }: { readonly isFull: boolean }): void {
     const dropped = this.#events[this.#head++] as CacheEvent;
     this.#isFull = isFull;

@@ -70,6 +70,19 @@ export const CACHE_LIMITS = {
   /** The caches of all processes together keep evictable objects in this part of the memory, and at most this size. */
   valuesShare: 1 / 16,
   maxValuesBytes: 128 * 1024 * 1024,
+  /** The caches that only clients use have this part of the memory for what they keep of every object. */
+  objectsShare: 1 / 8,
+  /** A new one must leave this many times its size free, so that it is not closed again as soon as it grows. */
+  growthFactor: 0.25,
+  /** The memory of a whole object beside its bytes, and the assumed memory for each object of a new cache. */
+  entryBytes: 400,
+  objectBytes: { keys: 256, summaries: 768 },
+  /** The memory for the measured values of `objectBytes`. */
+  objectSizesBytes: 64 * 1024,
+  /** How long the count of a resource's objects decides whether they are cached. */
+  countKeptMs: 10_000,
+  /** The interval at which the caches are compared with the budget. */
+  budgetCheckMs: 1_000,
   /** A summary would save little on a smaller object. Each selectable field adds to that size. */
   minEvictedBytes: 512,
   summaryFieldBytes: 64,

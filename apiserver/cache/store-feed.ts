@@ -20,6 +20,7 @@ import { CACHE_LIMITS } from './limits.ts';
 import { Packer, type PackingLimits } from './packer.ts';
 import { Preview } from './preview.ts';
 import { compareHistory, type KnownState, type LastWrite, lastWriteOf } from './same-history.ts';
+import { eventOf, lacksPrevious } from './store-history.ts';
 import { knowsProgress, newestUnder } from './store-progress.ts';
 import {
   type Change,
@@ -30,6 +31,7 @@ import {
   watchOf,
 } from './store-source.ts';
 import type { Summary } from './summary.ts';
+import type { CacheEvent } from './types.ts';
 
 /** The whole state of a resource at one revision. */
 export interface Snapshot {
@@ -43,6 +45,8 @@ export interface Snapshot {
 export interface FeedTarget extends KnownState {
   refill(snapshot: Snapshot): Promise<void>;
   apply(changes: readonly Change[]): void;
+  /** Replaces `apply` for a target that keeps no objects. */
+  relay(events: readonly CacheEvent[]): void;
   progress(revision: number): void;
   /** Called when the target is known to be a state of the store, before each watch. */
   resume(): void;
@@ -56,7 +60,8 @@ export interface FeedTarget extends KnownState {
 /**
  * Keeps a target equal to a prefix of the store: one paged read at a revision, then one watch from the next revision
  * on. A broken watch resumes where it broke. If the store has compacted that revision, or has another history now,
- * everything is read again.
+ * everything is read again. A target that keeps no objects cannot be compared with the store, so it then starts from
+ * the current revision.
  */
 export class StoreFeed {
   readonly preview = new Preview();
@@ -207,6 +212,7 @@ export class StoreFeed {
 
   /** Checks that the target can resume from its revision, and reloads it if it cannot. */
   async #synchronize(): Promise<void> {
+    if (this.#evictor.detail === 'events') return this.#skipToPresent();
     if (this.#next === 'compare') {
       const options = { lastWrite: this.#lastWrite, signal: this.#stop.signal };
       const history = await compareHistory(this.#source, this.#target, options);
@@ -222,6 +228,13 @@ export class StoreFeed {
       this.#evictor.cancelReservations();
     }
     this.#next = 'compare';
+  }
+
+  async #skipToPresent(): Promise<void> {
+    const { kv, prefix } = this.#source;
+    const call = { signal: this.#stop.signal, timeoutMs: STORE_LIMITS.callTimeoutMs };
+    const revision = (await kv.range(rangeOf({ key: prefix, countOnly: true }), call)).header?.revision ?? 0;
+    await this.#target.refill({ entries: [], revision, isNewHistory: revision < this.#target.revision });
   }
 
   async #fill(): Promise<void> {
@@ -273,8 +286,8 @@ export class StoreFeed {
     const stream = this.#source.kv.watch({ requireLeader: true });
     this.#stream = stream;
     try {
-      // Previous values are not requested, because the target already has them.
-      stream.create(watchOf(this.#source.prefix, this.#target.revision + 1, false));
+      // A target that keeps objects has their previous values.
+      stream.create(watchOf(this.#source.prefix, this.#target.revision + 1, this.#evictor.detail === 'events'));
       if (this.#progressWanted) this.requestProgress();
       for (;;) {
         const responses = await stream.next();
@@ -298,7 +311,8 @@ export class StoreFeed {
   }
 
   async #take(response: WatchResponse, pacer: Pacer): Promise<void> {
-    if (response.events.length > 0) {
+    if (response.events.length > 0 && this.#evictor.detail === 'events') await this.#relay(response.events, pacer);
+    else if (response.events.length > 0) {
       let last: KeyValue | undefined;
       const changeOf = ({ type, kv: bytes }: Event): Change[] => {
         if (bytes === undefined) return [];
@@ -309,7 +323,7 @@ export class StoreFeed {
         return [{ place: entry ?? placeOfKey(this.#source, kv.key), entry, revision: kv.modRevision }];
       };
       const changes = await eachWithConversions(response.events, changeOf, pacer);
-      for (const step of stepsOf(changes.flat())) {
+      for (const step of stepsOf(changes.flat(), ({ revision }) => revision)) {
         if (pacer.isDue()) await pacer.pause();
         if (this.#stop.signal.aborted) return;
         this.#target.apply(step);
@@ -319,6 +333,17 @@ export class StoreFeed {
       // Only a response without events reports progress: while a watch catches up, the header is ahead of the events.
       this.#progressWanted = false;
       this.#target.progress(response.header.revision);
+    }
+  }
+
+  /** Errors: StoreError, and those of `source.toServed`. */
+  async #relay(stored: readonly Event[], pacer: Pacer): Promise<void> {
+    if (stored.some(lacksPrevious)) throw new StoreError('COMPACTED');
+    const events = await eachWithConversions(stored, (event) => eventOf(this.#source, event) ?? [], pacer);
+    for (const step of stepsOf(events.flat(), ({ resourceVersion }) => resourceVersion)) {
+      if (pacer.isDue()) await pacer.pause();
+      if (this.#stop.signal.aborted) return;
+      this.#target.relay(step);
     }
   }
 
@@ -349,10 +374,10 @@ export class StoreFeed {
 }
 
 /** Splits changes into short runs of whole revisions. */
-function* stepsOf(changes: readonly Change[]): Generator<readonly Change[]> {
+function* stepsOf<T>(changes: readonly T[], revisionOf: (change: T) => number): Generator<readonly T[]> {
   for (let start = 0; start < changes.length; ) {
     let end = Math.min(changes.length, start + CACHE_LIMITS.changesPerStep);
-    while (changes[end]?.revision === changes[end - 1]?.revision) end++;
+    while (end < changes.length && revisionOf(changes[end] as T) === revisionOf(changes[end - 1] as T)) end++;
     yield changes.slice(start, end);
     start = end;
   }

@@ -90,18 +90,19 @@ function reportedUpTo(response: WatchResponse): number {
  * Reports whether a compaction has removed the value that an event replaced, as it does at the compacted revision itself.
  * kube-apiserver ends such a watch too. Source: apiserver storage/etcd3 parseEvent.
  */
-function lacksPrevious({ type, kv, prevKv }: Event): boolean {
+export function lacksPrevious({ type, kv, prevKv }: Event): boolean {
   if (kv === undefined || prevKv !== undefined) return false;
   const { createRevision, modRevision } = decodeKeyValue(kv);
   return type !== EventType.PUT || createRevision !== modRevision;
 }
 
-function eventOf(source: StoreSource, event: Event, upTo: number): CacheEvent | undefined {
+/** Converts an event that has its previous value. Returns undefined after `upTo`. Errors: those of `source.toServed`. */
+export function eventOf(source: StoreSource, event: Event, upTo = Number.POSITIVE_INFINITY): CacheEvent | undefined {
   const kv = event.kv === undefined ? undefined : decodeKeyValue(event.kv);
   if (kv === undefined || kv.modRevision > upTo) return undefined;
   const place = placeOfKey(source, kv.key);
   const read = (state: KeyValue): Entry =>
-    new Entry(place, state.modRevision, source.toServed(valueBuffer(state), state.modRevision, kv.key));
+    new Entry(place, state.modRevision, source.toServed(valueBuffer(state), state.modRevision, kv.key)).unshare();
   const previous = event.prevKv === undefined ? undefined : read(decodeKeyValue(event.prevKv));
   const resourceVersion = kv.modRevision;
   if (previous === undefined) return { type: 'ADDED', object: read(kv), previous, resourceVersion };

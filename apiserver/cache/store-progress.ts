@@ -33,6 +33,12 @@ export async function knowsProgress(kv: KvClient, signal: CancelSignal): Promise
   return answersInOrder(version);
 }
 
+/** Counts the keys under a prefix linearizably. Errors: StoreError. */
+export async function countUnder(kv: KvClient, prefix: string, signal: CancelSignal): Promise<number> {
+  const request = rangeOf({ key: prefix, rangeEnd: prefixEnd(prefix), countOnly: true });
+  return (await kv.range(request, { signal, timeoutMs: STORE_LIMITS.callTimeoutMs })).count;
+}
+
 /** Reads the state of a prefix linearizably. Errors: StoreError. */
 export async function newestUnder(kv: KvClient, prefix: string, signal: CancelSignal): Promise<Newest> {
   const request = rangeOf({

@@ -4,9 +4,9 @@ import type { KubeObject } from '../scheme/json.ts';
 
 /**
  * The least that a cache has of each object: its name and resourceVersion, its summary (summarize.ts), or all of it.
- * With the first two, any object may be a summary.
+ * With the first two, any object may be a summary. A cache of `events` has no objects: it only passes on their changes.
  */
-export type Detail = 'keys' | 'summaries' | 'objects';
+export type Detail = 'events' | 'keys' | 'summaries' | 'objects';
 
 /**
  * One object as it is served: its JSON bytes (in the storage version, resourceVersion spliced in), decoded on demand.
@@ -76,6 +76,11 @@ export interface ObjectsPage {
   readonly remaining: number;
 }
 
+/** A cache for the reads of clients. If its detail is `events`, they must read the objects from the store. */
+export interface ClientCache extends ResourceCache {
+  readonly detail: Detail;
+}
+
 /**
  * The watch cache of one stored resource (all its versions). Fed by one watch on the store; its contents are never
  * older than `revision`.
@@ -120,6 +125,8 @@ export interface ResourceCache {
   waitFresh(): Promise<void>;
   /** Returns the events after `revision` up to now, or undefined if the window does not reach back so far. */
   since(revision: number): readonly CacheEvent[] | undefined;
+  /** Returns the length of `since`, without the cost of a copy. */
+  countSince(revision: number): number | undefined;
   /**
    * Like `since` for a revision in the window, but may omit the events of objects that neither have nor had `term`.
    * Errors: ApiError Expired.

@@ -21,6 +21,7 @@ import { History, type HistoryBudget } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { MissedEvents } from './missed-events.ts';
 import type { PackingLimits } from './packer.ts';
+import { RevisionWaiters } from './revision-waiters.ts';
 import { type FeedTarget, type Snapshot, StoreFeed } from './store-feed.ts';
 import type { Change, Place, StoreSource } from './store-source.ts';
 import { Subscribers } from './subscribers.ts';
@@ -53,12 +54,6 @@ export interface WatchCacheOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
-interface Waiter {
-  readonly revision: number;
-  readonly done: () => void;
-  readonly fail: () => void;
-}
-
 const HISTORY_CHANGED = 'The history of the store has changed, for example by a restore. List the objects again.';
 
 const prefixOf = (namespace: string): string => objectPath(namespace, '');
@@ -72,7 +67,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   readonly #feed: StoreFeed;
   #state: CachedState;
   readonly #history: History;
-  #waiters: Waiter[] = [];
+  readonly #waiters: RevisionWaiters;
   #revision = 0;
   /** Older revisions that clients know may belong to another history of the store. */
   #historyStart = 0;
@@ -90,6 +85,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   constructor(options: WatchCacheOptions) {
     this.#options = options;
+    this.#waiters = new RevisionWaiters(options.clock);
     this.#history = new History(options.histories, options.maxHistoryBytes);
     this.#state = new CachedState(options.clock, options.packing);
     this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
@@ -123,6 +119,11 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return this.#state.objects.size;
   }
 
+  /** An estimate of the memory for its objects that eviction cannot free. */
+  get heldBytes(): number {
+    return this.#state.heldBytes - this.#evictor.evictableBytes;
+  }
+
   get namespaceBytes(): ReadonlyMap<string, number> {
     return this.#state.namespaceBytes;
   }
@@ -133,7 +134,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   /** Reports whether the cache has neither subscribers nor waiting readers. */
   get isUnwatched(): boolean {
-    return this.#subscribers.isEmpty && this.#waiters.length === 0;
+    return this.#subscribers.isEmpty && this.#waiters.isEmpty;
   }
 
   /** Raises the detail to `objects`. Returns false if the cache no longer has them all. */
@@ -148,7 +149,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   async ready(): Promise<void> {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#filled) return;
-    const filled = await this.#wait(1, CACHE_LIMITS.readyTimeoutMs);
+    const filled = await this.#waiters.wait(1, CACHE_LIMITS.readyTimeoutMs);
     if (!filled) throw this.#unready();
   }
 
@@ -193,7 +194,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   async waitFor(revision: number, timeoutMs: number): Promise<void> {
     if (this.#filled && this.#revision >= revision) return;
     this.#askProgress();
-    if (!(await this.#wait(revision, timeoutMs)))
+    if (!(await this.#waiters.wait(revision, timeoutMs)))
       throw this.#refusal ?? tooLargeResourceVersion(revision, this.#revision);
   }
 
@@ -205,13 +206,17 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (target < Math.min(before, this.#revision)) this.#feed.restart();
     if (this.#revision >= target && this.#feed.isSynchronized) return;
     this.#askProgress();
-    if (!(await this.#wait(target, CACHE_LIMITS.freshTimeoutMs))) {
+    if (!(await this.#waiters.wait(target, CACHE_LIMITS.freshTimeoutMs))) {
       throw this.#unready();
     }
   }
 
   since(revision: number): readonly CacheEvent[] | undefined {
     return this.#history.since(revision);
+  }
+
+  countSince(revision: number): number | undefined {
+    return this.#history.countSince(revision);
   }
 
   async concerning(term: Term | undefined, revision: number): Promise<readonly CacheEvent[]> {
@@ -248,7 +253,8 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#history.restart(this.#revision);
     this.#missed.forget();
     this.#evictor.close();
-    for (const waiter of this.#waiters.splice(0)) waiter.done();
+    this.#waiters.reach(this.#revision);
+    this.#waiters.failAll();
   }
 
   /** FeedTarget: the whole state as of a revision. */
@@ -301,6 +307,13 @@ export class WatchCache implements ResourceCache, FeedTarget {
   }
 
   /** Implements FeedTarget. */
+  relay(events: readonly CacheEvent[]): void {
+    this.#emit(events);
+    this.#advance(events.at(-1)?.resourceVersion ?? this.#revision);
+    this.#heard();
+  }
+
+  /** Implements FeedTarget. */
   resume(): void {
     this.#advance(this.#revision);
   }
@@ -310,7 +323,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     const why =
       error instanceof TransformError ? error.message : `failed to list ${this.#options.kind}: ${error.message}`;
     this.#refusal = reinitializing(why).tagged('cache-unready');
-    for (const waiter of this.#waiters.splice(0)) waiter.fail();
+    this.#waiters.failAll();
   }
 
   /** Implements FeedTarget. */
@@ -338,30 +351,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   #advance(revision: number): void {
     if (revision > this.#revision) this.#revision = revision;
-    if (this.#waiters.length === 0 || !this.#feed.isSynchronized) return;
-    const reached = this.#waiters.filter((waiter) => waiter.revision <= this.#revision);
-    this.#waiters = this.#waiters.filter((waiter) => waiter.revision > this.#revision);
-    for (const waiter of reached) waiter.done();
-  }
-
-  /** Waits for a revision, and reports whether it arrived in time. */
-  #wait(revision: number, timeoutMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const end = (reached: boolean): void => {
-        cancel();
-        resolve(reached);
-      };
-      const waiter: Waiter = {
-        revision,
-        done: () => end(this.#filled && this.#revision >= revision),
-        fail: () => end(false),
-      };
-      const cancel = this.#options.clock.after(timeoutMs, () => {
-        this.#waiters = this.#waiters.filter((w) => w !== waiter);
-        resolve(false);
-      });
-      this.#waiters.push(waiter);
-    });
+    if (this.#feed.isSynchronized) this.#waiters.reach(this.#revision);
   }
 
   /**
@@ -380,7 +370,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#silentSinceMs ??= this.#options.clock.nowMs();
     this.#progressTimer = this.#options.clock.after(CACHE_LIMITS.progressIntervalMs, () => {
       this.#progressTimer = undefined;
-      if (this.#waiters.length === 0) {
+      if (this.#waiters.isEmpty) {
         this.#silentSinceMs = undefined;
         return;
       }
@@ -407,6 +397,6 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   #progressAnswered(): void {
     this.#answered = true;
-    if (this.#askAgain && this.#waiters.length > 0) this.#askProgress();
+    if (this.#askAgain && !this.#waiters.isEmpty) this.#askProgress();
   }
 }

@@ -38,9 +38,9 @@ export async function chosenAt(
   clock: Clock,
 ): Promise<Chosen | undefined> {
   if (!isOfOne(selection)) await resume(clock.job?.(), cache.index(selection.terms, selection.namespace));
-  const undone = cache.since(place.revision);
-  if (undone === undefined || undone.length > HANDLER_LIMITS.maxUndoneEvents) return undefined;
-  return read(cache, selection, { ...place, undone }, clock);
+  const count = cache.countSince(place.revision);
+  if (count === undefined || count > HANDLER_LIMITS.maxUndoneEvents) return undefined;
+  return read(cache, selection, { ...place, undone: cache.since(place.revision) ?? [] }, clock);
 }
 
 const isOfOne = ({ one }: Selection): boolean => one !== undefined;

@@ -6,7 +6,7 @@ import type { View } from '../registry/subresource.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
-import { freshen, isCacheUnready } from './list.ts';
+import { cacheFor, freshen, isCacheUnready } from './list.ts';
 import { objectReply } from './object-reply.ts';
 import { flag, revision, text } from './query.ts';
 import type { Reply } from './reply.ts';
@@ -46,13 +46,14 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   const { namespace, name } = placeOf(call);
   const wanted = revision(text(context.query, 'resourceVersion'));
   if (wanted === undefined) return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
-  const cache = deps.registry.cache(definition, 'keys');
+  const cache = await cacheFor(call, 'keys');
   try {
     await freshen(cache, wanted, deps.clock);
   } catch (error) {
     if (!isCacheUnready(error)) throw error;
     return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
   }
+  if (cache.detail === 'events') return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
   cache.checkReadable(namespace, name);
   const stale =
     call.staleRevision === undefined

@@ -1,6 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
-import { Pacer } from '../../io/pacer.ts';
-import type { CachedObject, ResourceCache } from '../cache/types.ts';
+import { Pacer, resume } from '../../io/pacer.ts';
+import type { CachedObject, ClientCache, Detail, ResourceCache } from '../cache/types.ts';
 import { ApiError } from '../errors.ts';
 import { encodeContinue } from '../store/continue.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
@@ -63,7 +63,7 @@ async function readFromSource(call: ResourceCall, options: ListOptions, selectio
   const source = listSource(options);
   switch (source.from) {
     case 'cache': {
-      const cache = call.deps.registry.cache(call.definition, selection.detail);
+      const cache = await cacheFor(call, selection.detail);
       try {
         await freshen(cache, source.atLeast, call.deps.clock);
       } catch (error) {
@@ -74,6 +74,7 @@ async function readFromSource(call: ResourceCall, options: ListOptions, selectio
         if (source.atLeast !== 'now' && Number(page.meta.resourceVersion) < source.atLeast) throw error;
         return page;
       }
+      if (cache.detail === 'events') return pageAt(call, selection, { start: '', revision: 0, limit: source.limit });
       return paged(await chosen(cache, selection, source.limit, call.deps.clock), selection);
     }
     case 'store':
@@ -81,6 +82,25 @@ async function readFromSource(call: ResourceCall, options: ListOptions, selectio
     case 'continue':
       return continued(call, selection, { ...source, limit: options.limit });
   }
+}
+
+/** Returns the current objects of a selection from the store, in the time slices of `clock`'s job. Errors: ApiError. */
+export async function stateOfStore(
+  call: ResourceCall,
+  selection: Selection,
+  clock: Clock,
+): Promise<Pick<Chosen, 'objects' | 'revision'>> {
+  const place = { start: '', revision: 0, limit: 0 };
+  const { objects, meta } = await readSerially(call, () =>
+    pageOfStore({ ...call, deps: { ...call.deps, clock } }, selection, place),
+  );
+  return { objects, revision: Number(meta.resourceVersion) };
+}
+
+/** Returns the cache for a client's read (`CachePool.forClient`), in a time slice of the request. */
+export function cacheFor({ definition, deps }: ResourceCall, detail: Detail): ClientCache | Promise<ClientCache> {
+  const cache = deps.registry.reads.cacheFor(definition, detail);
+  return cache instanceof Promise ? resume(deps.clock.job?.(), cache) : cache;
 }
 
 /** Reports whether `freshen` failed because of the cache, so that the store may still answer. */
@@ -207,7 +227,7 @@ async function oneOfStore(call: ResourceCall, selection: Selection, revision: nu
 async function explainFuture(call: ResourceCall, error: unknown, wanted: number): Promise<never> {
   const isFuture = error instanceof ApiError && error.details?.causes?.[0]?.reason === 'ResourceVersionTooLarge';
   if (!isFuture) throw error;
-  const cache = call.deps.registry.cache(call.definition, 'keys');
+  const cache = await cacheFor(call, 'keys');
   await cache.waitFresh();
   await rejectOtherGeneration(cache, wanted);
   throw tooLargeResourceVersion(wanted, cache.revision);

@@ -3,9 +3,10 @@ import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { NO_QUORUM } from '../store/quorum-monitor.ts';
 import { reinitializing } from '../store/store-failure.ts';
+import { chosen } from './chosen.ts';
 import { formFor, tableForm } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
-import { freshen } from './list.ts';
+import { cacheFor, freshen, stateOfStore } from './list.ts';
 import { parseListOptions, validateListOptions, watchStart } from './list-options.ts';
 import { PROTOBUF, protobufEvents } from './protobuf.ts';
 import type { Reply } from './reply.ts';
@@ -37,7 +38,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
     ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, columns: null }, deps)
     : formFor(definition, output, includeObject, deps);
   const isBinary = output.mediaType === PROTOBUF;
-  const cache = deps.registry.cache(definition, selection.detail);
+  const cache = await cacheFor(call, selection.detail);
   // Wait for a future revision, and reject it if it does not arrive, before the stream begins.
   if (typeof start.atLeast === 'number') await freshen(cache, start.atLeast, clock);
   const form = isBinary ? protobufEvents(objects, schemaOf(call, output), deps.formCache) : jsonEvents(objects);
@@ -64,6 +65,8 @@ export async function watch(call: ResourceCall): Promise<Reply> {
           selection,
           form,
           start: past?.start ?? start,
+          readState: () =>
+            cache.detail === 'events' ? stateOfStore(call, selection, clock) : chosen(cache, selection, 0, clock),
           bookmarks: options.allowWatchBookmarks,
           timeoutMs: watchSeconds(options.timeoutSeconds, deps) * 1000,
           signal: deps.quorum?.signal ?? deps.stopping,

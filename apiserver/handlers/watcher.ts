@@ -8,7 +8,7 @@ import type { CachedObject, CacheEvent, ResourceCache } from '../cache/types.ts'
 import { wholeBatches } from '../cache/whole-objects.ts';
 import { ApiError, expired, internalError } from '../errors.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
-import { chosen } from './chosen.ts';
+import type { Chosen } from './chosen.ts';
 import { coalesce } from './encode.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
@@ -25,6 +25,8 @@ export interface WatcherOptions {
   readonly selection: Selection;
   readonly form: EventForm;
   readonly start: WatchStart;
+  /** Returns the selected objects, as of the cache's revision or a later one. */
+  readonly readState: () => Promise<Pick<Chosen, 'objects' | 'revision'>>;
   readonly bookmarks: boolean;
   readonly timeoutMs: number;
   /** Aborted when the watch must end early: the client is gone, the server stops. */
@@ -96,7 +98,7 @@ export class Watcher {
 
   /** Sets the position, and writes the initial state if there is one. */
   async #begin(stop: CancelSignal): Promise<void> {
-    const { cache, clock, start, selection, form } = this.#options;
+    const { cache, clock, start, form } = this.#options;
     await freshen(cache, start.atLeast, clock);
     if (start.after !== undefined) {
       await rejectOtherGeneration(cache, start.after);
@@ -104,7 +106,7 @@ export class Watcher {
       return;
     }
     const none = { objects: [], revision: cache.revision };
-    const { objects, revision: at } = start.initialState ? await chosen(cache, selection, 0, clock) : none;
+    const { objects, revision: at } = start.initialState ? await this.#options.readState() : none;
     this.#position = at;
     await this.#writeObjects(objects, (object) => stateLine(object, form), stop);
     this.#options.onSent(objects.length);
@@ -114,7 +116,7 @@ export class Watcher {
   /** Writes the events of a resumed watch that predate the cache's window or this server's start. */
   async #replayStoreHistory(stop: CancelSignal): Promise<void> {
     const { cache, start, selection, bookmarks, form } = this.#options;
-    if (start.after === undefined || cache.since(start.after) !== undefined) return;
+    if (start.after === undefined || cache.countSince(start.after) !== undefined) return;
     const { events, upTo } = await cache.storeHistory(start.after, narrowestTerm(selection), selection.one);
     await this.#writeEvents(events, stop);
     this.#position = upTo;
@@ -126,15 +128,16 @@ export class Watcher {
   async #catchUp(stop: CancelSignal): Promise<void> {
     const { cache, selection } = this.#options;
     while (!stop.aborted) {
-      const events = cache.since(this.#position);
-      if (events === undefined) throw expired(WATCH_EXPIRED);
+      const count = cache.countSince(this.#position);
+      if (count === undefined) throw expired(WATCH_EXPIRED);
       // A short backlog is taken in one step, or a watcher that has to wait for time slices could trail forever.
-      if (events.length <= HANDLER_LIMITS.liveBacklogEvents) {
+      if (count <= HANDLER_LIMITS.liveBacklogEvents) {
         this.#live = true;
-        return this.#take(events);
+        return this.#take(cache.since(this.#position) ?? []);
       }
+      const { revision } = cache;
       await this.#writeEvents(await cache.concerning(narrowestTerm(selection), this.#position), stop);
-      this.#position = (events.at(-1) as CacheEvent).resourceVersion;
+      this.#position = revision;
     }
   }
 

@@ -6,13 +6,14 @@ export const isSummarized = ({ builtIn, summary }: ResourceDefinition): boolean 
 
 /** Returns the detail with which a cache is started for a reader that needs `wanted`. */
 export function detailToOpen(definition: ResourceDefinition, wanted: Detail): Detail {
+  if (wanted === 'events') return wanted;
   // Every kubelet lists its own Pods, and the Node authorizer reads them all. They are packed instead.
   if (definition.indexedFields !== undefined) return 'objects';
   // The server itself may soon need the objects, and a cache of keys could not provide them.
   return wanted === 'keys' && !isSummarized(definition) ? 'summaries' : wanted;
 }
 
-const RANK = { keys: 0, summaries: 1, objects: 2 } as const satisfies Record<Detail, number>;
+const RANK = { events: 0, keys: 1, summaries: 2, objects: 3 } as const satisfies Record<Detail, number>;
 
 /** Reports whether a cache has what a reader needs. */
 export const provides = ({ detail }: { readonly detail: Detail }, wanted: Detail): boolean =>

@@ -10,7 +10,7 @@ import { Loader } from '../cache/loader.ts';
 import type { PackingLimits } from '../cache/packer.ts';
 import type { StoreSource } from '../cache/store-source.ts';
 import type { SummarySource } from '../cache/summary.ts';
-import type { Attribute, Detail, ResourceCache } from '../cache/types.ts';
+import type { Attribute, ClientCache, Detail, ResourceCache } from '../cache/types.ts';
 import { ValueBudget } from '../cache/value-budget.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { GroupResource } from '../errors.ts';
@@ -24,6 +24,7 @@ import type { OtherStoreOf } from '../store/other-stores.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { detailToOpen, isSummarized, provides } from './cache-detail.ts';
 import type { Catalog } from './catalog.ts';
+import { ClientCaches } from './client-caches.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { attributeOf } from './field-attribute.ts';
 import { groupResource } from './object-meta.ts';
@@ -46,7 +47,9 @@ interface Pooled {
 }
 
 /** The limits that decide which objects are evicted. Tests and the simulator lower them. */
-export type EvictionLimits = Readonly<Record<'maxValuesBytes' | 'minEvictedBytes' | 'idleCacheMs', number>>;
+export type EvictionLimits = Readonly<Record<'maxValuesBytes' | 'minEvictedBytes' | 'idleCacheMs', number>> & {
+  readonly maxObjectsBytes?: number;
+};
 
 /** Returns a definition's cache key. All versions share a cache, unless another server converts between them. */
 const placeOf = ({ storagePath, converter, version }: ResourceDefinition): string =>
@@ -69,6 +72,7 @@ export class CachePool {
   readonly #eviction: EvictionLimits;
   readonly #processes: number;
   readonly #values: ValueBudget;
+  readonly #ofClients: ClientCaches;
   /** The caches of each resource, the most detailed first. */
   readonly #pooled = new Map<string, readonly Pooled[]>();
   #cancelSweep: (() => void) | undefined;
@@ -87,7 +91,7 @@ export class CachePool {
     readonly eviction?: EvictionLimits | undefined;
     /** The number of processes that divide the budgets. */
     readonly processes?: number | undefined;
-    /** This process's part of the memory limit, of which the histories and the values each get a share. */
+    /** This process's part of the memory limit, of which the histories, the values and the clients' caches get shares. */
     readonly limitBytes?: number | undefined;
     readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;
@@ -106,6 +110,10 @@ export class CachePool {
     this.#values = new ValueBudget(
       Math.min(eviction.maxValuesBytes / processes, CACHE_LIMITS.valuesShare * limitBytes),
     );
+    this.#ofClients = new ClientCaches(options.eviction?.maxObjectsBytes ?? CACHE_LIMITS.objectsShare * limitBytes, {
+      clock: options.clock,
+      drop: (excess) => this.#drop(({ cache }) => cache === excess),
+    });
     this.#onError = options.onError;
     this.#onUnreadable = options.onUnreadable;
     this.#otherStoreOf = options.otherStoreOf;
@@ -119,9 +127,26 @@ export class CachePool {
 
   /** See `Registry.cache`. */
   get(definition: ResourceDefinition, detail: Detail = 'objects'): ResourceCache {
-    const pooled = this.#find(definition, detail) ?? this.#start(definition, detail);
-    pooled.isUsed = true;
-    return pooled.cache;
+    const cache = this.#use(definition, detail) ?? this.#start(definition, detail).cache;
+    this.#ofClients.release(cache);
+    return cache;
+  }
+
+  /** Returns the cache for a client's read. If one with `wanted` would exceed their budget, it has only `events`. */
+  forClient(definition: ResourceDefinition, wanted: Detail): ClientCache | Promise<ClientCache> {
+    const found = this.#use(definition, wanted);
+    if (found !== undefined) return found;
+    const cached = this.cachedAs(definition);
+    const detail = detailToOpen(cached, wanted);
+    if (detail === 'objects' || detail === 'events') return this.#start(definition, wanted).cache;
+    return this.#ofClients.open({
+      place: placeOf(definition),
+      detail,
+      source: this.#sourceOf(cached),
+      find: () => this.#use(definition, wanted),
+      start: () => this.#start(definition, wanted).cache,
+      fallBack: () => this.#use(definition, 'events') ?? this.#start(definition, 'events').cache,
+    });
   }
 
   /** The cache of a resource, if one with summaries has been started and holds a state of the store's current history. */
@@ -168,6 +193,7 @@ export class CachePool {
     this.#closed = true;
     this.#unsubscribe();
     this.#cancelSweep?.();
+    this.#ofClients.close();
     this.#drop(() => true);
   }
 
@@ -177,11 +203,19 @@ export class CachePool {
       .filter(({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion);
   }
 
+  #use(definition: ResourceDefinition, detail: Detail): WatchCache | undefined {
+    const pooled = this.#find(definition, detail);
+    if (pooled !== undefined) pooled.isUsed = true;
+    return pooled?.cache;
+  }
+
   /** A cache that is still being filled takes only the readers that no other can serve. */
   #find(definition: ResourceDefinition, detail: Detail): Pooled | undefined {
     const all = this.#pooled.get(placeOf(definition));
     const first = all?.[0];
     if (all === undefined || first === undefined) return undefined;
+    // The events of a cache of keys would match no selector.
+    if (detail === 'events') return all.find(({ cache }) => cache.detail === detail);
     if (!provides(first.cache, detail)) return detail === 'objects' && first.cache.pin() ? first : undefined;
     if (first.cache.isSynchronized) return first;
     return all.find(({ cache }) => cache.isSynchronized && provides(cache, detail)) ?? first;
@@ -206,7 +240,8 @@ export class CachePool {
     };
     if (this.#closed) cache.close();
     else {
-      this.#pooled.set(place, [pooled, ...(this.#pooled.get(place) ?? [])]);
+      const others = this.#pooled.get(place) ?? [];
+      this.#pooled.set(place, wanted === 'events' ? [...others, pooled] : [pooled, ...others]);
       if (cache.detail !== 'objects')
         this.#cancelSweep ??= every(this.#clock, this.#eviction.idleCacheMs, () => this.#dropIdle());
     }
@@ -332,7 +367,10 @@ export class CachePool {
       if (kept.length === all.length) continue;
       if (kept.length === 0) this.#pooled.delete(place);
       else this.#pooled.set(place, kept);
-      for (const pooled of all) if (!kept.includes(pooled)) pooled.cache.close();
+      for (const { cache } of all.filter((pooled) => !kept.includes(pooled))) {
+        this.#ofClients.release(cache);
+        cache.close();
+      }
     }
   }
 }

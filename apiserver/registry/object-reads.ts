@@ -2,7 +2,7 @@ import type { CancelSignal } from '../../base/cancel.ts';
 import type { Pacer } from '../../io/pacer.ts';
 import { Entry } from '../cache/entry.ts';
 import { Summary } from '../cache/summary.ts';
-import type { CachedObject, ResourceCache } from '../cache/types.ts';
+import type { CachedObject, ClientCache, Detail, ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { eachWithConversions, withConversions } from '../scheme/remote-conversion.ts';
@@ -80,6 +80,11 @@ export class ObjectReads {
     return new Entry({ namespace, name }, value.revision, bytes);
   }
 
+  /** See `CachePool.forClient`. */
+  cacheFor(definition: ResourceDefinition, detail: Detail): ClientCache | Promise<ClientCache> {
+    return this.#caches.forClient(definition, detail);
+  }
+
   /**
    * Returns a resource's cache if it holds the state at `revision` and all later events, and the store still has that
    * revision; otherwise undefined. Errors: ApiError Expired if the store has compacted the revision.
@@ -90,7 +95,7 @@ export class ObjectReads {
     signal: CancelSignal,
   ): Promise<ResourceCache | undefined> {
     const cache = this.#caches.warm(definition);
-    if (cache === undefined || cache.revision < revision || cache.since(revision) === undefined) return undefined;
+    if (cache === undefined || cache.revision < revision || cache.countSince(revision) === undefined) return undefined;
     await this.#caches.storeOf(definition).checkKept(revision, { resource: groupResource(definition), signal });
     return cache.closed.aborted ? undefined : cache;
   }

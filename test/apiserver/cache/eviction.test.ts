@@ -13,6 +13,7 @@ import { STORE_LIMITS } from '../../../apiserver/store/limits.ts';
 import { pagesUnder } from '../../../apiserver/store/pages.ts';
 import { encodeServed } from '../../../apiserver/store/served-bytes.ts';
 import { Prng } from '../../../base/prng.ts';
+import { untilAborted } from '../../../io/timers.ts';
 import { makeRegistry, startApi, type TestApi, type TestWatch, widgets } from '../kit/api.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
@@ -30,8 +31,8 @@ async function setUp(t: TestContext) {
   const whole = await startApi(kv);
   t.after(() => whole.close());
   await whole.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } });
-  const startSmall = async (limitBytes?: number): Promise<TestApi> => {
-    const eviction = { ...CACHE_LIMITS, maxValuesBytes: BUDGET_BYTES, minEvictedBytes: 0 };
+  const startSmall = async (limitBytes?: number, maxObjectsBytes = Number.POSITIVE_INFINITY): Promise<TestApi> => {
+    const eviction = { ...CACHE_LIMITS, maxValuesBytes: BUDGET_BYTES, minEvictedBytes: 0, maxObjectsBytes };
     const small = await startApi(kv, { cacheLimits: { eviction, limitBytes } });
     t.after(() => small.close());
     return small;
@@ -71,7 +72,7 @@ const SUBJECTS = [
 ];
 
 for (const { definition, path, accepts, selectors, contents } of SUBJECTS)
-  for (const detail of ['keys', 'summaries'] as const)
+  for (const detail of ['events', 'keys', 'summaries'] as const)
     test(
       `a cache of the ${detail} of ${definition.plural} serves the same bytes as a whole one`,
       TIMEOUT,
@@ -92,7 +93,7 @@ for (const { definition, path, accepts, selectors, contents } of SUBJECTS)
         };
         const first = kv.revision;
         for (const name of names) await write(name, 'red');
-        const small = await startSmall();
+        const small = await startSmall(undefined, detail === 'events' ? 0 : undefined);
         const compare = async (url: string, accept = 'application/json'): Promise<void> => {
           const expected = await whole.call('GET', url, undefined, { accept });
           assert.equal((await small.call('GET', url, undefined, { accept })).text, expected.text, `${url} ${accept}`);
@@ -107,7 +108,10 @@ for (const { definition, path, accepts, selectors, contents } of SUBJECTS)
           () => write(pick(names), pick(['red', 'blue'])),
           () => Promise.all(names.map((name) => write(name, pick(['red', 'blue'])))),
           () => whole.call('DELETE', `${path}/${pick(names)}`),
-          () => compare(`${path}?${pick(queries)}&limit=${prng.between(0, 3)}`, pick(accepts)),
+          // As from etcd, a full page from the store has a continue token also if no further object matches.
+          () =>
+            compare(`${path}?${detail === 'events' ? '' : pick(queries)}&limit=${prng.between(0, 3)}`, pick(accepts)),
+          () => compare(`${path}?${pick(queries)}&resourceVersion=${kv.revision}`, pick(accepts)),
           () => compare(`${path}?${pick(queries)}&${earlier()}&resourceVersionMatch=Exact`, pick(accepts)),
           () => compare(`${path}/${pick(names)}?resourceVersion=${kv.revision}`),
           () => open(earlier()),
@@ -121,9 +125,39 @@ for (const { definition, path, accepts, selectors, contents } of SUBJECTS)
         await write('a', 'red');
         for (const { query, expected, actual } of watches)
           assert.deepEqual(await eventsUpTo(actual, kv.revision), await eventsUpTo(expected, kv.revision), query);
-        assert.equal(small.registry.cache(definition, 'keys'), cache, 'no request needed a larger cache');
+        assert.equal(
+          await small.registry.reads.cacheFor(definition, 'keys'),
+          cache,
+          'no request needed a larger cache',
+        );
       },
     );
+
+test('a cache that outgrows its budget is closed, and its clients continue from the store', TIMEOUT, async (t) => {
+  const { kv, whole, startSmall, put } = await setUp(t);
+  await put('first', 'small');
+  const small = await startSmall(undefined, 4 * CACHE_LIMITS.objectBytes.summaries);
+  const cache = await small.registry.reads.cacheFor(configMaps, 'summaries');
+  await cache.ready();
+  const { revision } = kv;
+  assert.deepEqual([cache.detail, cache.size], ['summaries', 1]);
+  for (let i = 0; i < 20; i++) await put(`map-${i}`, 'small');
+  await untilAborted(cache.closed);
+  const url = `${MAPS}?watch=1&resourceVersion=${revision}`;
+  const [expected, actual] = [await whole.watch(url), await small.watch(url)];
+  await put('first', 'changed');
+  assert.deepEqual(await eventsUpTo(actual, kv.revision), await eventsUpTo(expected, kv.revision));
+  assert.equal((await small.call('GET', MAPS)).text, (await whole.call('GET', MAPS)).text);
+  assert.equal((await small.registry.reads.cacheFor(configMaps, 'summaries')).detail, 'events');
+  assert.equal(
+    (await small.registry.reads.cacheFor(secrets, 'summaries')).detail,
+    'summaries',
+    'a small resource fits',
+  );
+  const required = small.registry.cache(configMaps, 'summaries');
+  await required.ready();
+  assert.equal(required.size, 21, "the server's own code gets its cache");
+});
 
 test('a resource of many batches is listed, watched and deleted without being kept', TIMEOUT, async (t) => {
   const { kv, whole, startSmall, put } = await setUp(t);

@@ -37,6 +37,9 @@ export class FakeCache implements ResourceCache {
   get size(): number {
     return this.#objects.size;
   }
+  countSince(): undefined {
+    return undefined;
+  }
   since(): undefined {
     return undefined;
   }
