@@ -1,7 +1,7 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
-import type { Clock } from '../../io/interfaces.ts';
+import type { Clock, Logger } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { PackingLimits } from '../cache/packer.ts';
 import { StoreMetrics, type StoreSize } from '../filters/store-metrics.ts';
@@ -41,6 +41,7 @@ interface StorageParts {
   readonly eviction?: EvictionLimits | undefined;
   readonly worker?: { readonly count: number } | undefined;
   readonly random: Random;
+  readonly logger: Logger;
   readonly onError: (what: string, error: unknown) => void;
 }
 
@@ -73,6 +74,8 @@ export function buildStorage(parts: StorageParts): Storage {
     limitBytes,
     onError,
     onUnreadable,
+    onUncached: (resource) =>
+      parts.logger.warn(resource, 'too many objects to cache: their lists are read from the store'),
   });
   const registry = new StoreRegistry({ store, caches, admission, clock: requestClock, random, growth });
   return { catalog, store, caches, clock, registry };

@@ -69,6 +69,7 @@ export class CachePool {
   readonly #histories: HistoryBudget;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
+  readonly #onUncached: ((resource: GroupResource) => void) | undefined;
   readonly #eviction: EvictionLimits;
   readonly #processes: number;
   readonly #values: ValueBudget;
@@ -97,6 +98,8 @@ export class CachePool {
     readonly onError: (what: string, error: unknown) => void;
     /** Called for each value that a cache cannot decode. */
     readonly onUnreadable?: (resource: GroupResource) => void;
+    /** Called when clients begin to read a resource from the store, because its cache would exceed their budget. */
+    readonly onUncached?: (resource: GroupResource) => void;
   }) {
     this.#store = options.store;
     this.#catalog = options.catalog;
@@ -116,6 +119,7 @@ export class CachePool {
     });
     this.#onError = options.onError;
     this.#onUnreadable = options.onUnreadable;
+    this.#onUncached = options.onUncached;
     this.#otherStoreOf = options.otherStoreOf;
     this.#unsubscribe = this.#catalog.onChange(() => this.#dropChanged());
   }
@@ -230,6 +234,7 @@ export class CachePool {
     const fields = selectableFields(versions);
     const writes = new OwnWrites(cached);
     const cache = this.#open(cached, { writes, fields, detail: detailToOpen(cached, wanted) });
+    if (wanted === 'events') this.#onUncached?.(groupResource(cached));
     const pooled = {
       cache,
       writes,
