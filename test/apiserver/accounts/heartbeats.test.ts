@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Accounts } from '../../../apiserver/accounts/accounts.ts';
+import { SCHEDULER_LIMITS } from '../../../apiserver/accounts/limits.ts';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
 import { controllerRegistries } from '../../../apiserver/controller-runner/controller-registry.ts';
 import { fakeCluster } from '../controllers/fake-registry.ts';
@@ -28,5 +29,6 @@ for (const [group, plural, subresource, isHeartbeat] of [
       subresource,
     });
     await Promise.all(backlog);
-    assert.equal(object['position'], isHeartbeat ? 1 : BACKLOG);
+    // The backlog came first, and keeps its place until it has used more than the minimum.
+    assert.equal(object['position'], isHeartbeat ? SCHEDULER_LIMITS.leastMs + 1 : BACKLOG);
   });
