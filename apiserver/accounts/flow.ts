@@ -49,7 +49,9 @@ export class Flow {
   waitingBytes = 0;
   /** The number of jobs that wait in it. */
   waiting = 0;
-  /** Those among them that have had a slice. */
+  /** The costly jobs that have begun in it, and wait in their own flows to continue. */
+  continuing = 0;
+  /** The waiting jobs that have had a slice. */
   #begun = 0;
   readonly #lanes: { [lane in (typeof TURNS)[number]]: Waiters | undefined } = {
     costly: undefined,
@@ -109,6 +111,7 @@ export class Flow {
     (this.#lanes[isCostly ? 'costly' : lane] ??= new Waiters()).add(waiter);
     this.waiting++;
     if (waiter.usedMs > 0) this.#begun++;
+    if (waiter.origin !== undefined) waiter.origin.continuing++;
   }
 
   /** Starts the next job, or a batch of jobs, and returns them. One must be waiting. */
@@ -121,9 +124,10 @@ export class Flow {
   }
 
   #start(lane: Waiters): ChargedJob {
-    const { job, usedMs, resolve } = lane.shift();
+    const { job, usedMs, origin, resolve } = lane.shift();
     this.waiting--;
     if (usedMs > 0) this.#begun--;
+    if (origin !== undefined) origin.continuing--;
     resolve();
     return job;
   }
@@ -166,6 +170,8 @@ interface Waiter {
   readonly usedMs: number;
   /** When its wait began. */
   readonly sinceMs: number;
+  /** The common flow in which the job has recently begun, if the job is costly. */
+  readonly origin: Flow | undefined;
   readonly resolve: () => void;
   next: Waiter | undefined;
 }

@@ -42,6 +42,9 @@ export const SCHEDULER_LIMITS = {
   writtenBytesPerMs: 500_000,
   /** A queue that many users have in common gets a slice after at most so many others. */
   maxPassingSlices: 8,
+  /** It begins no job while more of its costly jobs wait to continue. A watch counts among those for its first minutes. */
+  maxContinuing: 8,
+  continuingMs: 120_000,
   /** Connections without a user share two queues: one for input up to this size, and one for the rest. */
   smallInputBytes: 4 * KIB,
 } as const;

@@ -12,6 +12,8 @@ export class ScheduledJob implements ChargedJob {
   lane: Lane = 'ordinary';
   costMs = 0;
   joinsBatches = false;
+  /** The common flow in which it has begun, and when. */
+  origin: { readonly flow: Flow; readonly atMs: number } | undefined;
   readonly #scheduler: Scheduler;
 
   constructor(scheduler: Scheduler, flow: Flow) {
@@ -96,7 +98,12 @@ export class Scheduler {
     return new Promise((resolve) => {
       const nowMs = this.#clock.nowMs();
       const unchargedMs = this.#running.includes(job) ? (nowMs - this.#startedMs) / this.#running.length : 0;
-      flow.add({ job, resolve, usedMs: job.costMs + unchargedMs, sinceMs: nowMs - waitedMs, next: undefined });
+      const usedMs = job.costMs + unchargedMs;
+      const { costlyMs, continuingMs } = SCHEDULER_LIMITS;
+      const origin =
+        usedMs >= costlyMs && nowMs - (job.origin?.atMs ?? 0) < continuingMs ? job.origin?.flow : undefined;
+      if (flow !== job.flow) job.origin = { flow, atMs: nowMs };
+      flow.add({ job, resolve, origin, usedMs, sinceMs: nowMs - waitedMs, next: undefined });
       this.#waiting.update(flow, nowMs);
       this.#wake();
     });
@@ -168,7 +175,7 @@ export class Scheduler {
     if (nowMs - this.#sampledMs > SCHEDULER_LIMITS.cpuSampleMs) this.#noteOtherWork(nowMs);
     this.#cancelPause?.();
     this.#cancelPause = undefined;
-    let flow = this.#leftMs > 0 ? this.#waiting.choose(nowMs, (each) => !this.#mustPause(each, nowMs)) : undefined;
+    let flow = this.#leftMs > 0 ? this.#waiting.choose(nowMs, (each) => this.#mayRun(each, nowMs)) : undefined;
     if (flow !== undefined && this.#mustYield(flow, nowMs)) [flow, this.#leftMs] = [undefined, 0];
     if (this.#flushes.length > 0 && (flow === undefined || flow !== this.#lastFlow)) {
       while (this.#flushes.length > 0) this.#flushes.pop()?.();
@@ -261,6 +268,11 @@ export class Scheduler {
     const { shortRoundShare, arrivalMs } = SCHEDULER_LIMITS;
     if (this.#leftMs > this.#roundMs * (1 - shortRoundShare) || !flow.isHeavy(nowMs)) return false;
     return nowMs - this.#arrivedMs < arrivalMs || this.#active.hasLight(nowMs);
+  }
+
+  /** If long lists kept beginning faster than they end, all would share the thread until their deadlines. */
+  #mayRun(flow: Flow, nowMs: number): boolean {
+    return flow.continuing <= SCHEDULER_LIMITS.maxContinuing && !this.#mustPause(flow, nowMs);
   }
 
   /** The pause after a long slice keeps a small request from meeting another one in each turn of the event loop. */

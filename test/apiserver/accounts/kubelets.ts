@@ -40,6 +40,8 @@ const statusOfErrors: Filter = (exchange, next) =>
 export class BusyServer extends Thread {
   /** The time that it has spent on requests whose clients got a successful response. */
   usefulMs = 0;
+  /** The further slices of 5 ms that each list needs. */
+  listSlices = 0;
   readonly #onSecured = new WeakMap<object, () => void>();
   readonly #handshakes = new HandshakeQueue(
     this.plainClock,
@@ -58,11 +60,13 @@ export class BusyServer extends Thread {
     fairness.configure([...FLOW_SCHEMAS].map(named), [...PRIORITY_LEVELS].map(named));
     const parts = { accounts, shortages: { memoryRejects: undefined }, fairness, clock, sizeOf: () => 0 };
     const filters = [chargedAnswers(parts), statusOfErrors, chargedRequests(parts), priorityAndFairness(parts)];
-    this.#handle = chain(filters, async ({ info, charge }) => {
+    this.#handle = chain(filters, async ({ info, charge, signal }) => {
       await resume(charge, Promise.resolve());
       this.work(costOf(info.verb) / 2);
       await resume(charge, sleep(clock, STORE_MS));
       this.work(costOf(info.verb) / 2);
+      for (let i = 0; info.verb === 'list' && i < this.listSlices && !signal.aborted; i++)
+        await charge?.nextSlice().then(() => this.work(5));
       return textReply(200, '');
     });
   }

@@ -96,6 +96,14 @@ it('a relist that fills the thread for longer than a timeout delays no heartbeat
   assert.ok(Math.max(...renewalsMs) < 5_000, `a renewal took ${Math.max(...renewalsMs)} ms`);
 });
 
+it('long lists end in turn, also if together they take several timeouts', async () => {
+  const { server, kubelets, timeOf } = setUp(100);
+  server.listSlices = 100;
+  const workMs = kubelets.length * (LISTS_MS + INFORMERS * server.listSlices * 5);
+  const tookMs = await timeOf(Promise.all(kubelets.map((kubelet) => kubelet.list())), 2 * workMs);
+  assert.ok(tookMs < 1.1 * workMs, `${tookMs} ms for work of ${workMs} ms`);
+});
+
 it('a flow that has used more than all others is served although new ones keep the thread busy', async () => {
   for (const isNode of [true, false]) {
     const [thread, flow] = [new Thread(), new Flow({ isNode })];
