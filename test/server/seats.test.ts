@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FLOW_SCHEMAS, PRIORITY_LEVELS } from '../../apiserver/api/flowcontrol/mandatory.ts';
 import { Fairness } from '../../apiserver/filters/fairness/fairness.ts';
-import { FAIRNESS_LIMITS } from '../../apiserver/filters/fairness/limits.ts';
 import type { SeatSource } from '../../apiserver/filters/fairness/seat-claims.ts';
 import { InFlight } from '../../apiserver/filters/in-flight.ts';
 import { parseRequest } from '../../apiserver/filters/request-info.ts';
@@ -131,7 +130,7 @@ for (const count of [1, 2, 4])
 
     /** Returns a master on which service accounts have three seats, and borrow none. */
     const limited = (type: 'Reject' | 'Queue'): Master => {
-      const queuing = { queues: 8, handSize: 2, queueLengthLimit: 50 };
+      const queuing = { queues: 64, handSize: 6, queueLengthLimit: 50 };
       const limitResponse = type === 'Queue' ? { type, queuing } : { type };
       const spec = { nominalConcurrencyShares: 1, lendablePercent: 0, borrowingLimitPercent: 0, limitResponse };
       return new Master(
@@ -149,8 +148,7 @@ for (const count of [1, 2, 4])
         await master.clock.run(900);
         assert.equal(master.running, 3);
         await master.clock.runUntil(() => master.running === 0, 1_000);
-        // The others learn of a free seat with the next claim of its process.
-        await master.clock.run(FAIRNESS_LIMITS.claimMs + 2 * master.delayMs);
+        await master.clock.run(3 * master.delayMs);
       }
       assert.equal(master.mostRunning, 3);
     });
@@ -165,6 +163,34 @@ for (const count of [1, 2, 4])
       assert.deepEqual([master.mostRunning, master.rejected], [3, 0]);
       const served = times(4, (i) => master.served.get(`sa${i}`) ?? 0);
       assert.ok(Math.min(...served) > 40, String(served));
+    });
+
+    it('of a small level serve one request after the other on any connections', async () => {
+      const master = limited('Reject');
+      master.delayMs = 0.2;
+      const sendAll = async (): Promise<void> => {
+        for (let i = 0; i < 100; i++) await master.send('sa', i, { tookMs: 1 });
+      };
+      void sendAll();
+      await master.clock.run(5_000);
+      assert.deepEqual([master.served.get('sa'), master.rejected], [100, 0]);
+    });
+
+    it('of a small level do not starve a light user who shares a process with a heavy one', async () => {
+      const master = limited('Queue');
+      let longestMs = 0;
+      const keepSending = async (name: string, connection: number): Promise<never> => {
+        for (;;) {
+          const sinceMs = master.clock.nowMs();
+          await master.send(name, connection, { tookMs: 200 });
+          if (name === 'sa-light') longestMs = Math.max(longestMs, master.clock.nowMs() - sinceMs);
+        }
+      };
+      times(20, () => keepSending('sa-heavy', 0));
+      times(4, (i) => keepSending('sa-light', i));
+      await master.clock.run(20_000);
+      assert.ok(longestMs < 5_000, `${longestMs} ms`);
+      assert.ok((master.served.get('sa-heavy') ?? 0) > 100, "the heavy user's share");
     });
 
     it('are also shared without priority and fairness', async () => {

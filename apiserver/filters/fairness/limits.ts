@@ -27,6 +27,8 @@ export const FAIRNESS_LIMITS = {
   claimTimeoutMs: 1_000,
   /** A request that cannot be queued waits this long for seats that another process holds beyond its share. */
   returnMs: 500,
+  /** In a level whose limit is lower, a process returns each seat as soon as it is free. */
+  fewSeats: 32,
   /** A claim names at most so many waiting flows of a level. */
   maxClaimedFlows: 64,
 } as const;

@@ -66,6 +66,11 @@ export class PriorityLevel {
     return this.queues?.length ?? 0;
   }
 
+  /** Whether it has so few seats that a process must not keep an idle one. */
+  get isScarce(): boolean {
+    return (this.limits?.most ?? Number.POSITIVE_INFINITY) < FAIRNESS_LIMITS.fewSeats;
+  }
+
   get isIdle(): boolean {
     return this.executing === 0 && this.waiting === 0 && this.askedSeats === 0;
   }

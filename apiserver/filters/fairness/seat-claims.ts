@@ -72,7 +72,7 @@ export class SeatClaims {
     const awaitsReturn = ({ grant, mayWait, seats: used }: PriorityLevel): boolean =>
       !mayWait && grant.seats < grant.share && used + seats > grant.seats && this.#clock.nowMs() < endMs;
     level.askedSeats += seats;
-    this.#pause.abort();
+    this.hurry();
     do {
       const answered = this.#answered;
       const waiting = sleep(this.#clock, FAIRNESS_LIMITS.claimTimeoutMs, answered);
@@ -82,6 +82,11 @@ export class SeatClaims {
     } while (awaitsReturn(level));
     level.askedSeats -= seats;
     return await decide();
+  }
+
+  /** Sends the next claim without the usual pause. */
+  hurry(): void {
+    this.#pause.abort();
   }
 
   async #keepClaiming(): Promise<void> {
@@ -114,7 +119,7 @@ export class SeatClaims {
         limits,
         held: Math.max(seats, grant.seats),
         needed,
-        wanted: Math.max(needed, level.recentSeats(nowMs)),
+        wanted: level.isScarce ? needed : Math.max(needed, level.recentSeats(nowMs)),
         flows: queues?.flows(FAIRNESS_LIMITS.maxClaimedFlows) ?? [],
       });
     }

@@ -59,6 +59,7 @@ export class SeatPool {
   release(level: PriorityLevel, seats: number): void {
     level.seats -= seats;
     level.executing--;
+    if (level.isScarce) this.claims?.hurry();
     this.dispatch();
   }
 

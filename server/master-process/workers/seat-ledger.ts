@@ -21,7 +21,7 @@ export class SeatLedger {
     const grants = new Map<string, LevelGrant>();
     const turn = Math.floor(this.#grants++ / WORKER_LIMITS.grantsPerTurn);
     for (const [name, claim] of levels) {
-      const { share, spread } = shareOf(claim, rotated(this.#claimsOf(name), turn), shares.get(name) ?? 0);
+      const { share, spread } = shareOf(claim, this.#claimsOf(name), { seats: shares.get(name) ?? 0, turn });
       const free = this.#limitNow(name, claim, { total, levels }) - this.#sum(name, 'held');
       // Beyond the limit, all would otherwise give up the same excess.
       const seats = Math.min(share, claim.held + Math.max(0, free));
@@ -53,20 +53,28 @@ export class SeatLedger {
   }
 }
 
-/** Seats that cannot be divided evenly go to the first claims, so each must be first at times. */
-const rotated = <T>(items: readonly T[], turn: number): readonly T[] =>
-  items.map((_, i) => items[(i + turn) % items.length] as T);
+/** Its multiples spread evenly between 0 and 1. */
+const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 
 /**
  * Returns one claim's part of a level's seats. Present requests come first, and each waiting flow has the same weight,
- * however many processes it uses.
+ * however many processes it uses. While flows wait, each `turn` rounds the shares differently, so that none starves.
  */
-function shareOf(own: LevelClaim, all: readonly LevelClaim[], seats: number): Omit<LevelGrant, 'seats'> {
+function shareOf(
+  own: LevelClaim,
+  all: readonly LevelClaim[],
+  { seats, turn }: Record<'seats' | 'turn', number>,
+): Omit<LevelGrant, 'seats'> {
   const spread = new Map<string, number>();
   for (const flow of all.flatMap(({ flows }) => flows)) spread.set(flow, (spread.get(flow) ?? 0) + 1);
   const weightOf = ({ flows }: LevelClaim): number =>
-    flows.reduce((sum, flow) => sum + 1 / (spread.get(flow) ?? 1), 0) || 1;
-  const needs = divide(seats, all, (claim) => ({ least: 0, most: claim.needed, weight: weightOf(claim) }));
+    flows.reduce((sum, flow) => sum + 1 / (spread.get(flow) ?? 1), 0) || 1 / all.length;
+  const needs = divide(seats, all, (claim) => ({
+    least: 0,
+    most: claim.needed,
+    weight: weightOf(claim),
+    offset: spread.size === 0 ? 0 : (turn * GOLDEN_RATIO + all.indexOf(claim) / all.length) % 1,
+  }));
   const parts = divide(seats, all, (claim) => ({ least: needs.get(claim) ?? 0, most: claim.wanted, weight: 1 }));
   return { share: parts.get(own) ?? 0, spread };
 }
@@ -75,18 +83,20 @@ interface Demand {
   readonly least: number;
   readonly most: number;
   readonly weight: number;
+  /** The fraction of a seat that it counts as having in addition. Default: 0. */
+  readonly offset?: number;
 }
 
 /** Gives each party its `least`, and each further seat to the one with the fewest for its weight. */
 function divide<T>(seats: number, parties: readonly T[], demandOf: (party: T) => Demand): ReadonlyMap<T, number> {
   const parts = parties.map((party) => {
-    const { least, most, weight } = demandOf(party);
-    return { party, most, weight, given: least };
+    const { least, most, weight, offset = 0 } = demandOf(party);
+    return { party, most, weight, offset, given: least };
   });
   for (let left = parts.reduce((rest, { given }) => rest - given, seats); left > 0; left--) {
     const wanting = parts.filter(({ given, most }) => given < most);
     if (wanting.length === 0) break;
-    wanting.reduce((a, b) => (b.given / b.weight < a.given / a.weight ? b : a)).given++;
+    wanting.reduce((a, b) => ((b.given + b.offset) / b.weight < (a.given + a.offset) / a.weight ? b : a)).given++;
   }
   return new Map(parts.map(({ party, given }) => [party, given]));
 }
