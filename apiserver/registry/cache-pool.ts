@@ -92,7 +92,7 @@ export class CachePool {
     readonly eviction?: EvictionLimits | undefined;
     /** The number of processes that divide the budgets. */
     readonly processes?: number | undefined;
-    /** This process's part of the memory limit, of which the histories, the values and the clients' caches get shares. */
+    /** This process's part of the memory limit, of which each budget gets a share. */
     readonly limitBytes?: number | undefined;
     readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;

@@ -87,7 +87,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     story: 'a watch of the API server whose client reads late skips the events that it missed',
     profile: 'api-servers',
     file: 'apiserver/handlers/watcher.js',
-    find: 'const events = cache.since(this.#position);',
-    replace: 'const events = cache.since(cache.revision);',
+    find: 'return this.#take(cache.since(this.#position) ?? []);',
+    replace: 'return;',
   }),
 ];
