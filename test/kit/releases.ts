@@ -4,6 +4,7 @@ export const RELEASES = {
   '0.3.0': 'e19d2df6',
   '0.4.0': 'd13e4f8e',
   '0.5.0': 'fd463747',
+  '0.6.0': '9b1dd6f8',
 } as const;
 
 /** The version of a release. */

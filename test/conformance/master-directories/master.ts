@@ -40,6 +40,8 @@ export interface Expected {
   readonly settings: Readonly<Record<string, string>>;
   /** The record in `master.json`, after a recovery. */
   readonly generation?: object | undefined;
+  /** Whether that recovery has paused the controllers. */
+  readonly isPaused?: boolean;
 }
 
 /** Starts the master, and waits until it is ready. */

@@ -33,6 +33,7 @@ const master = await startMaster(KEELSON, expected.flags);
 await checkObjects();
 await checkCredentials();
 await checkSettings();
+if (expected.isPaused) await endPause();
 await checkWrites();
 assert.deepEqual(readGeneration(), expected.generation ?? FIRST);
 await stopMaster(master);
@@ -67,6 +68,12 @@ async function checkSettings(): Promise<void> {
   const pod = await send('POST', `${CORE}/pods?dryRun=All`, { metadata: { name: 'new' }, spec });
   const pullsAlways = expected.settings['enable-admission-plugins'] === 'AlwaysPullImages';
   assert.equal(pod.spec.containers[0].imagePullPolicy, pullsAlways ? 'Always' : 'IfNotPresent');
+}
+
+async function endPause(): Promise<void> {
+  const status = await run(process.execPath, [KEELSON, 'status', '--data-dir=master'], WAIT);
+  assert.match(status.stdout, /paused/);
+  await runCommand(KEELSON, ['controllers', 'resume']);
 }
 
 async function checkWrites(): Promise<void> {

@@ -73,10 +73,11 @@ const objects = await createObjects();
 const alice = await issueCertificate('alice');
 const settings: Expected['settings'] = isAtLeast('0.3.0') ? { 'enable-admission-plugins': 'AlwaysPullImages' } : {};
 for (const [name, value] of Object.entries(settings)) await keelson('config', 'set', `${name}=${value}`);
+const isPaused = isAtLeast('0.6.0');
 const revoked: Credentials[] = [];
 if (isAtLeast('0.4.0')) {
   await stopMaster(master);
-  await keelson('cluster', 'recover');
+  await keelson('cluster', 'recover', ...(isPaused ? ['--pause-controllers'] : []));
   master = await startMaster(program, flags);
   await eventually('the next generation', readGeneration, WAIT);
   revoked.push(await issueCertificate('bob'));
@@ -95,6 +96,7 @@ const expected: Expected = {
   kubernetesMinor: (await send('GET', '/version')).minor,
   settings,
   generation: readGeneration(),
+  isPaused,
 };
 await stopMaster(master);
 writeFileSync('expected.json', JSON.stringify(expected));
