@@ -35,7 +35,7 @@ export interface Timeline {
   readonly id: string;
   /** The cluster id and the incarnation of its founding, in hexadecimal. */
   readonly cluster: string;
-  /** The `TimelineWriter` of masters. Copies of a cluster's disks differ only in this. */
+  /** The ID of its `TimelineWriter`. Copies of a cluster's disks differ only in this. */
   readonly generation?: string | undefined;
   readonly createdMs: number;
   /** The number of the timeline that the cluster was restored from or diverged from; 0 for none. */
@@ -50,7 +50,7 @@ export interface Timeline {
   readonly fault?: string;
 }
 
-/** A generation of masters, which writes only to timelines of its own. */
+/** A generation of masters or a forced cluster, which writes only to timelines of its own. */
 export interface TimelineWriter {
   readonly id: string;
   /** The id of the timeline that had its data when it began. */

@@ -153,6 +153,8 @@ export type NetworkErrorCode =
   | 'UNREACHABLE'
   | 'ADDRESS_IN_USE'
   | 'BAD_ADDRESS'
+  /** The name service has answered that the name does not exist. */
+  | 'NO_SUCH_NAME'
   | 'PERMISSION'
   | 'TLS'
   | 'IO';

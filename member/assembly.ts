@@ -32,6 +32,7 @@ import {
 import { DEFAULT_AUTH } from './config.ts';
 import type { MemberContext } from './context.ts';
 import type { Driver } from './driver.ts';
+import { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
@@ -64,6 +65,7 @@ export class MemberAssembly implements MemberContext {
   readonly peers: Peers;
   readonly removalReports: RemovalReports;
   readonly founding: Founding;
+  readonly keeper: LineageKeeper;
   readonly startElection: StartElection | undefined;
   readonly snapshots: SnapshotTransfer;
   readonly compactor: LogCompactor;
@@ -89,6 +91,7 @@ export class MemberAssembly implements MemberContext {
     this.clientActivity = new ClientActivity();
     this.reads = makeReads(this);
     this.founding = makeFounding(this);
+    this.keeper = new LineageKeeper(member, this.founding);
     this.peers = makePeers(this);
     this.removalReports = makeRemovalReports(this);
     this.proposals = makeProposals(this);

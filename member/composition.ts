@@ -30,7 +30,7 @@ import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-call
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers } from './peers/peers.ts';
 import { RemovalReports } from './peers/removal-reports.ts';
-import { answerFounding, standingOf } from './start/founding-calls.ts';
+import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
 
 /**
@@ -143,6 +143,7 @@ export function makePeers(context: MemberContext): Peers {
       commandFormat: member.format,
       clusterFormat: () => member.machine.clusterFormat,
       founding: () => context.founding.record,
+      descent: () => context.keeper.descent,
     },
     movedPeerHosts: member.config.movedPeerHosts,
     isRemoved: (id) => member.machine.isMemberRemoved(id as MemberId),
@@ -161,12 +162,14 @@ export function makePeers(context: MemberContext): Peers {
       context.startElection?.connected();
     },
     onHeard: (id) => context.startElection?.heard(id),
-    onRemoved: (reporter) => context.removalReports.reported(reporter),
+    onRemoved: (reporter, hello) => context.removalReports.reported(reporter, hello),
+    onAccepted: (hello) => void context.keeper.learn(hello).catch((error: unknown) => events.onFailure(error)),
   });
 }
 
-export function makeRemovalReports({ member, events }: MemberContext): RemovalReports {
+export function makeRemovalReports({ member, events, keeper }: MemberContext): RemovalReports {
   return new RemovalReports(member, {
+    keeper,
     onRemoved: () => events.onRemoved(),
     onSeceded: (peer) => events.report({ type: 'peerSeceded', peer, reason: SECEDED }),
   });
@@ -182,7 +185,10 @@ function answer(context: MemberContext, from: MemberId, call: PeerQuestion): Pee
       term: context.raft.term,
       append: (proposal) => (mustWait(context, proposal) ? undefined : context.driver.append(proposal, from)),
     });
-  if (call.case === 'standing') return { case: 'standing', standing: standingOf(member, context.founding) };
+  if (call.case === 'standing') {
+    if (call.standing.caller !== undefined) context.keeper.noteCaller(call.standing.caller);
+    return { case: 'standing', standing: context.keeper.standing };
+  }
   if (call.case !== 'founding') return answerPeer(member, call);
   return answerFounding(member, context.founding, { from, its: call.founding }).then((founding) => ({
     case: 'founding',

@@ -19,6 +19,12 @@ export const MEMBER_LIMITS = {
   requestTimeoutMs: 5000,
   /** A member without a leader for this many election timeouts no longer counts its cluster as running. */
   interruptionElections: 15,
+  /** Maximum number of forks in a lineage, and of successors that it has outlived. The oldest go. */
+  lineageIds: 64,
+  /** Clusters that began less than this apart are ordered by their IDs, because ages are inexact on arrival. */
+  sameTimeMs: 1000,
+  /** Maximum number of callers' standings that a declared member keeps between two rounds. The oldest go. */
+  rememberedCallers: 16,
   /** An unanswered ReadIndex round is retried after this time. Source: etcd readIndexRetryTime. */
   readRetryMs: 500,
   /** A proposal that no leader accepted is retried after this time. */

@@ -196,7 +196,7 @@ export class MemberEvents {
     background.tick();
     this.#leaveLeadership();
     this.#context.slowness.tick();
-    this.#context.removalReports.tick();
+    this.#context.keeper.tick();
     slowDisk.tick();
     startElection?.tick();
   }

@@ -28,6 +28,7 @@ import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from 
 import type { MemberContext } from './context.ts';
 import { handOver, moveLeader } from './hand-over.ts';
 import { MEMBER_LIMITS } from './limits.ts';
+import type { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import { DiskWatch } from './log/disk-watch.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
@@ -159,6 +160,11 @@ export class Member implements LocalMember {
   /** The members that have forced a new cluster. */
   get secededPeers(): readonly MemberId[] {
     return this.#context.removalReports.seceded;
+  }
+
+  /** What the cluster descends from, and since when it has had a quorum. */
+  get keeper(): LineageKeeper {
+    return this.#context.keeper;
   }
 
   get isLearner(): boolean {
@@ -506,7 +512,7 @@ export class Member implements LocalMember {
     context.reads.stop();
     this.watches.stop();
     const isSettled = isClean && (await settleForCheckpoint(this, isDriven));
-    await Promise.all([isDriven, context.peers.close(), context.replica.stop()]);
+    await Promise.all([isDriven, context.peers.close(), context.replica.stop(), context.founding.amended]);
     await context.compactor.stop();
     await context.reclaimer.stop();
     await context.snapshots.close();

@@ -39,7 +39,10 @@ export const timelineName = (timeline: number): string => `${TIMELINES}${digits(
 /** Returns the prefix of all objects of a timeline but its record. */
 export const rootOf = (timeline: number): string => `${digits(timeline, 8)}/`;
 
-export function folderOf(timeline: number, kind: 'base' | 'log' | 'gap' | 'files' | 'succession' | 'left'): string {
+export function folderOf(
+  timeline: number,
+  kind: 'base' | 'log' | 'gap' | 'files' | 'succession' | 'left' | 'unused',
+): string {
   return `${rootOf(timeline)}${kind}/`;
 }
 
@@ -78,7 +81,7 @@ export function parseTimeline({ name }: StoredObject): number[] {
 
 /** Returns the number of the timeline that has the object. */
 export function parseRoot({ name }: StoredObject): number[] {
-  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files|succession|left)\//) ?? [];
+  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files|succession|left|unused)\//) ?? [];
 }
 
 export function parseBase(object: StoredObject): Base[] {

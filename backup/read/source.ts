@@ -23,8 +23,10 @@ export async function findRunningSource(archive: Archive, watch: SourceWatch): P
   const ageMs = clock.wallMs() - Math.max(...heads.map((head) => head?.timeMs ?? 0));
   if (ageMs > CLOCK_LIMITS.overMs) return undefined;
   const untilMs = clock.nowMs() + quietMs;
-  while (clock.nowMs() < untilMs) {
+  for (let isLast = false; !isLast; ) {
     await sleep(clock, CLOCK_LIMITS.lookMs);
+    // A slow look that ends after the deadline may show the archive as it was long before.
+    isLast = clock.nowMs() >= untilMs;
     for (const [i, each] of watched.entries()) {
       const head = heads[i];
       const added = await archive.segments(each, head?.index ?? 0);

@@ -22,8 +22,8 @@ export interface Mutation {
   readonly profile: ProfileName;
   /** The procedures with which a life reaches the bug. Lives are slow, so the hunt draws only their faults and timing. */
   readonly procedures?: readonly ProcedureName[];
-  /** The script that reaches the bug, instead of procedures. */
-  readonly script?: ScriptName;
+  /** The script that reaches the bug, instead of procedures, or the steps of a sequence. */
+  readonly script?: ScriptName | `install${string}`;
 }
 
 /** A mutation of one place. */

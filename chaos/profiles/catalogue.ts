@@ -2,7 +2,7 @@ import { alone } from './alone.ts';
 import { apiServers } from './api-servers.ts';
 import { archive, archiveLeaders, archiveLifecycle } from './archive.ts';
 import { blackouts } from './blackouts.ts';
-import { declared } from './declared.ts';
+import { declared, sequences } from './declared.ts';
 import { degradedMaster, degradedMasters, silentMaster } from './degraded-masters.ts';
 import { deposed } from './deposed.ts';
 import { emptiedDisks } from './emptied-disks.ts';
@@ -34,6 +34,7 @@ export const PROFILES = {
   'archive-lifecycle': archiveLifecycle,
   blackouts,
   declared,
+  sequences,
   deposed,
   'emptied-disks': emptiedDisks,
   failover,

@@ -6,3 +6,10 @@ export const declared: Profile = {
   plan: { members: 0, faults: [], drift: 0 },
   scenario: async (world) => (await import('../sim/declared/scenario.ts')).simulateChart(world),
 };
+
+/** The same Pods without random faults. The seed is the number of steps. */
+export const sequences: Profile = {
+  story: 'every short sequence of upgrades, lost volumes, pending Pods and printed advice is played on a chart',
+  plan: { members: 0, faults: [], drift: 0 },
+  scenario: async (world) => (await import('../sim/declared/enumeration.ts')).enumerateSequences(world),
+};

@@ -28,6 +28,7 @@ export const PROFILE_NAMES = [
   'silent-master',
   'name-service',
   'declared',
+  'sequences',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

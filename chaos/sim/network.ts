@@ -256,7 +256,7 @@ export class SimNetwork {
     const endMs = this.#clock.nowMs() + timeoutMs;
     const timeout = this.#clock.sleep(timeoutMs).then(() => undefined);
     const found = await Promise.race([lookups.currentOrLast(name).catch(() => []), timeout]);
-    if (found?.length === 0) throw new NetworkError('BAD_ADDRESS', address, 'the name has no address');
+    if (found?.length === 0) throw new NetworkError('NO_SUCH_NAME', address, 'the name has no address');
     if (found?.[0] === this.names?.addressOf(name)) return endMs - this.#clock.nowMs();
     await timeout;
     throw new NetworkError('TIMEOUT', address, `no connection within ${timeoutMs} ms`);

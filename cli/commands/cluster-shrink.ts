@@ -11,6 +11,7 @@ import { say } from './output.ts';
 
 const SHRINK_FLAGS = {
   to: { type: 'text', value: 'NAME=URL,...', help: 'names and peer URLs of the members that stay' },
+  from: { type: 'text', value: 'NAME=URL,...', help: 'names and peer URLs of all members that may be running' },
   cacert: { type: 'file', help: 'CA bundle that verifies the peer certificates' },
   cert: { type: 'file', help: 'a peer certificate' },
   key: { type: 'file', help: 'private key for --cert' },
@@ -18,6 +19,7 @@ const SHRINK_FLAGS = {
   wait: { type: 'duration', help: 'how long to wait for one of these members to run', default: '0s' },
   timeout: { type: 'duration', help: 'how long to wait for a quorum that allows the removals', default: '2m' },
   'skip-stopped': { type: 'switch', help: 'succeed without a quorum if none of the members to remove runs' },
+  force: { type: 'switch', help: 'succeed although undeclared members are left, which may end the quorum' },
   'dry-run': { type: 'switch', help: 'print the members that would be removed' },
 } as const;
 
@@ -26,7 +28,7 @@ export function shrinkCommand(): Command {
   const command = leafCommand('cluster shrink')
     .summary('remove the members that are no longer declared')
     .description(
-      'Removes every member that --to does not name, one at a time, and only while the cluster keeps its quorum. Run it before you stop those members. It connects to the peer URLs of members that run with --declared-members. If none of them runs, it changes nothing and succeeds.',
+      'Removes every member that --to does not name, one at a time, and only while the cluster keeps its quorum. Run it before you stop those members. It connects to the peer URLs of members that run with --declared-members. If all members are known to be stopped, it changes nothing and succeeds.',
     );
   const given = addSettings(command, SHRINK_FLAGS);
   command.addHelpText(
@@ -49,10 +51,12 @@ Example:
       { clock: nodeClock, network },
       {
         declared,
+        former: flags.has('from') ? clusterOf(flags.get('from'), 'from') : undefined,
         waitMs: flags.get('wait'),
         timeoutMs: flags.get('timeout'),
         isDryRun: flags.get('dry-run'),
         skipsStopped: flags.get('skip-stopped'),
+        isForced: flags.get('force'),
         say,
       },
     );

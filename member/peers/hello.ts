@@ -28,6 +28,7 @@ export interface PeerIdentity {
   readonly clusterFormat: () => number;
   /** Returns the founding that the member's data derives from. If unset, none is recorded. */
   readonly founding?: () => FoundingRecord;
+  readonly descent?: () => Pick<PeerHello, 'lineage' | 'quorum'>;
 }
 
 /** Returns the first frame of a connection. `to` is 0 if the receiver's id is not known yet. */
@@ -47,6 +48,9 @@ export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
     addresses,
     protocolRevision,
     incarnation,
+    lineage: undefined,
+    quorum: undefined,
+    ...(!isOlderVersion(self) && self.descent?.()),
   };
 }
 

@@ -63,7 +63,9 @@ export interface PeersOptions {
   /** Called when a member of this cluster connects to this one. */
   readonly onHeard: (member: MemberId) => void;
   /** Called when a peer reports that this member was removed from the cluster. */
-  readonly onRemoved: (reporter: MemberId) => void;
+  readonly onRemoved: (reporter: MemberId, hello: PeerHello) => void;
+  /** Called with the hello of a member of this cluster that has accepted a connection. */
+  readonly onAccepted?: (hello: PeerHello) => void;
 }
 
 /** The connections to one peer. Snapshot chunks use their own, so that they never delay a heartbeat. */
@@ -317,13 +319,15 @@ export class Peers {
     this.#heard(id, hello);
     if (hello.from !== id) return `member ${hex(id)} was expected there, found ${hex(hello.from)}`;
     if (hello.removed) return 'it reports that this member was removed';
-    return isJoining(hello) ? 'a member that has not joined yet' : refusalOf(this.#options.self, hello);
+    const refusal = isJoining(hello) ? 'a member that has not joined yet' : refusalOf(this.#options.self, hello);
+    if (refusal === undefined) this.#options.onAccepted?.(hello);
+    return refusal;
   }
 
   /** Passes on a removal notice from the address of a peer, if it comes from the same cluster. */
   #heard(id: MemberId, hello: PeerHello): void {
     const { self, onRemoved } = this.#options;
-    if (hello.removed && isSameCluster(self, hello) && hello.to === self.memberId) onRemoved(id);
+    if (hello.removed && isSameCluster(self, hello) && hello.to === self.memberId) onRemoved(id, hello);
   }
 
   #drop(id: MemberId, peer: Peer): void {

@@ -1,17 +1,21 @@
 /**
  * Decides whether a member obeys a peer that reports its removal. A peer that has forced a new cluster reports the same
- * as one that has applied a committed removal, although a majority may still run without it.
+ * as one that has applied a committed removal, although a majority may still run without it. Its lineage tells the two
+ * apart.
  */
 
-import { type MemberId, NO_MEMBER } from '../../base/brand.ts';
+import type { MemberId } from '../../base/brand.ts';
+import type { PeerHello } from '../../proto/gen/peer.ts';
 import { voteResult } from '../../raft/quorum.ts';
 import type { Message } from '../../raft/types.ts';
 import { pause } from '../clients/deadline.ts';
-import { MEMBER_LIMITS } from '../limits.ts';
+import type { LineageKeeper } from '../lineage/keeper.ts';
+import { lineageFromWire } from '../lineage/lineage.ts';
 import type { LocalMember } from '../local-member.ts';
 import { hasSeceded, markSeceded } from '../start/removed.ts';
 
-interface Handlers {
+interface Parts {
+  readonly keeper: LineageKeeper;
   readonly onRemoved: () => void;
   /** Called once for a peer whose report the member rejects. */
   readonly onSeceded: (peer: MemberId) => void;
@@ -19,20 +23,24 @@ interface Handlers {
 
 type Verdict = 'removed' | 'seceded' | 'undecided';
 
+/** The cluster that a peer has forced. Releases before 0.7.0 do not say that they have, so it may also be none. */
+interface Fork {
+  readonly id: bigint | undefined;
+  readonly beganMs: number;
+}
+
 const ELECTIONS: ReadonlySet<Message['type']> = new Set(['pre-vote', 'pre-vote-response', 'vote', 'vote-response']);
 
 export class RemovalReports {
   readonly #member: LocalMember;
-  readonly #handlers: Handlers;
+  readonly #parts: Parts;
   readonly #reports = new Map<MemberId, Verdict | 'judging'>();
   /** The reporters because of which the member takes part in no election. */
   readonly #abstainsFor = new Set<MemberId>();
-  /** The time in which the member has had a leader, apart from elections. */
-  #period: { readonly sinceMs: number; lastMs: number } | undefined;
 
-  constructor(member: LocalMember, handlers: Handlers) {
+  constructor(member: LocalMember, parts: Parts) {
     this.#member = member;
-    this.#handlers = handlers;
+    this.#parts = parts;
   }
 
   /** The peers that run as another cluster. */
@@ -45,43 +53,45 @@ export class RemovalReports {
     return this.#abstainsFor.size > 0 && ELECTIONS.has(type);
   }
 
-  tick(): void {
-    const { io, times, leader } = this.#member;
-    const nowMs = io.clock.nowMs();
-    const longestGapMs = MEMBER_LIMITS.interruptionElections * times.electionMs;
-    if (this.#period !== undefined && nowMs - this.#period.lastMs > longestGapMs) this.#period = undefined;
-    if (leader === NO_MEMBER) return;
-    this.#period ??= { sinceMs: nowMs, lastMs: nowMs };
-    this.#period.lastMs = nowMs;
-  }
-
   /** Called when a peer has accepted a connection, which withdraws its report. */
   connected(peer: MemberId): void {
     if (this.#reports.get(peer) !== 'judging') this.#reports.delete(peer);
   }
 
   /** Called for each connection that a peer rejects because this member was removed. */
-  reported(peer: MemberId): void {
+  reported(peer: MemberId, hello: PeerHello): void {
     if ((this.#reports.get(peer) ?? 'undecided') !== 'undecided') return;
     this.#reports.set(peer, 'judging');
-    void this.#judge(peer)
+    void this.#judge(peer, this.#forkIn(hello))
       .catch((): Verdict => 'undecided')
       .then((verdict) => {
         if (!this.#member.isRunning) return;
         this.#reports.set(peer, verdict);
-        if (verdict === 'removed') return this.#handlers.onRemoved();
+        if (verdict === 'removed') return this.#parts.onRemoved();
         this.#abstainsFor.delete(peer);
-        if (verdict === 'seceded') this.#handlers.onSeceded(peer);
+        if (verdict === 'seceded') this.#parts.onSeceded(peer);
       });
   }
 
-  async #judge(peer: MemberId): Promise<Verdict> {
+  #forkIn({ lineage }: PeerHello): Fork {
+    const { io, times } = this.#member;
+    const { forks, beganMs } = lineageFromWire(lineage, io.clock.wallMs());
+    const id = forks.at(-1)?.id;
+    const isKnown = id === undefined || this.#parts.keeper.lineage.forks.some((fork) => fork.id === id);
+    return isKnown ? { id: undefined, beganMs: io.clock.wallMs() - times.electionMs } : { id, beganMs };
+  }
+
+  async #judge(peer: MemberId, fork: Fork): Promise<Verdict> {
     const { config, machine } = this.#member;
+    if (config.isOtherCluster === undefined) {
+      if (this.#canHaveQuorum() && (await this.#continuesBeside(peer, fork))) return 'seceded';
+      // A removed member would rejoin by itself. This one keeps its data, and its supervisor stops it.
+      return fork.id !== undefined && config.isDeclared === true ? 'undecided' : 'removed';
+    }
     if (!this.#canHaveQuorum()) return 'removed';
-    if (config.isOtherCluster === undefined) return this.#judgeByQuorum(peer);
     const clientUrls = machine.members().find(({ ID }) => ID === peer)?.clientURLs ?? [];
     if (clientUrls.length > 0 && (await config.isOtherCluster(clientUrls))) return 'seceded';
-    return (await this.#confirmQuorum()) ? 'seceded' : 'removed';
+    return (await this.#parts.keeper.confirmQuorum()) ? 'seceded' : 'removed';
   }
 
   /** Reports whether a quorum is left without the reporters. A member that has no state yet belongs to none. */
@@ -93,32 +103,22 @@ export class RemovalReports {
   }
 
   /** A cluster that was running continues, also after later restarts. One that was down or split does not resume. */
-  async #judgeByQuorum(peer: MemberId): Promise<Verdict> {
+  async #continuesBeside(peer: MemberId, { id, beganMs }: Fork): Promise<boolean> {
     const member = this.#member;
     const { io, config, times } = member;
-    this.tick();
-    const wasRunning = this.#period !== undefined && io.clock.nowMs() - this.#period.sinceMs >= times.electionMs;
+    const { keeper } = this.#parts;
+    const hasOutlived = (): boolean => id !== undefined && keeper.lineage.outlived.includes(id);
+    const mustStop = (): boolean => !hasOutlived() && keeper.judge(beganMs) === 'stop';
+    const wasRunning = !mustStop();
     if (!wasRunning) this.#abstainsFor.add(peer);
-    if (await hasSeceded(io.disk, config.dataDir, peer)) return 'seceded';
+    if (hasOutlived() || (await hasSeceded(io.disk, config.dataDir, peer))) return true;
     // Members that start together can finish an election before the report arrives. That leader stops first.
-    if (!wasRunning && member.isLeader) return 'removed';
+    if (!wasRunning && member.isLeader) return false;
+    // The peers of a member that has just started may know better.
     if (!wasRunning) await pause(io.clock, 2 * times.electionMs);
-    if (!(await this.#confirmQuorum())) return 'removed';
+    if ((id !== undefined && mustStop()) || !(await keeper.confirmQuorum())) return false;
+    if (id !== undefined) await keeper.outlive(id);
     await markSeceded(io.disk, config.dataDir, peer);
-    return 'seceded';
-  }
-
-  /** A linearizable read disproves the report, because it waits until all committed removals are applied. */
-  async #confirmQuorum(): Promise<boolean> {
-    const member = this.#member;
-    do {
-      try {
-        await member.readBarrier(member.deadline());
-        return !member.machine.isMemberRemoved(member.id);
-      } catch {
-        await pause(member.io.clock, member.times.tickMs);
-      }
-    } while (this.#period !== undefined && member.isRunning);
-    return false;
+    return true;
   }
 }

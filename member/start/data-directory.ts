@@ -9,7 +9,7 @@ type Places = Pick<MemberConfig, 'dataDir' | 'walDir'>;
 
 /** The names that a member creates in its data directory. An interrupted start may have left any one of them alone. */
 const OWN =
-  /^(FORMAT|FOUNDING|WAL_DIR|REJOIN|REMOVED|SECEDED|ASIDE|backend|wal|snapshots|checkpoint|fixtures|restoring|restored|damaged-\d+)(\..*)?$/;
+  /^(FORMAT|FOUNDING|WAL_DIR|REJOIN|REMOVED|DISPLACED|SECEDED|ASIDE|backend|wal|snapshots|checkpoint|fixtures|restoring|restored|damaged-\d+)(\..*)?$/;
 /** Names created by file systems, mounts and locks. A directory with only these counts as empty. */
 const IGNORED = /^(\..*|lost\+found|LOCK(\..*)?)$/;
 /** Files of a store, such as a log or a snapshot. Beside them, a new store would look as if it had lost their data. */

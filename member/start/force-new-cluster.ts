@@ -18,6 +18,8 @@ interface Stored {
   /** Initially at `raftState.applied`; afterwards at the end of the log. */
   readonly machine: Machine;
   readonly raftState: RaftState;
+  /** Called before the first other member is removed, so that no crash leaves a forced cluster without its record. */
+  readonly recordFork: (revision: number) => Promise<void>;
 }
 
 /**
@@ -28,7 +30,8 @@ interface Stored {
  * Errors: DiskError; INTERNAL if the others cannot be removed.
  * Source: etcd server/etcdserver/raft.go, restartAsStandaloneNode.
  */
-export async function forceNewCluster({ self, wal, backend, machine, raftState }: Stored): Promise<RaftState> {
+export async function forceNewCluster(stored: Stored): Promise<RaftState> {
+  const { self, wal, backend, machine, raftState } = stored;
   const { hardState, snapshot, entries } = raftState;
   const leaving = entries.find((entry) => entry.index > hardState.commit && removes(entry, self));
   const committed = entries.filter(({ index }) => leaving === undefined || index < leaving.index);
@@ -39,6 +42,7 @@ export async function forceNewCluster({ self, wal, backend, machine, raftState }
     machine.apply(entry, await valuesFor(entry, machine, backend));
     await backend.write(machine.takeWrites());
   }
+  if (nextStep(machine, self) !== undefined) await stored.recordFork(machine.revision);
   const forced: Entry[] = [];
   for (;;) {
     const next = nextStep(machine, self);

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Member as MemberRecord } from '../../proto/gen/etcd.ts';
-import { EMPTY_PEER_FOUNDING, type PeerFounding, type PeerStanding } from '../../proto/gen/peer.ts';
+import { EMPTY_PEER_FOUNDING, type PeerFounding } from '../../proto/gen/peer.ts';
 import type { MemberContext } from '../context.ts';
 import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
@@ -44,30 +44,15 @@ export function makeFounding(context: MemberContext): Founding {
 
 /** Handles another member's founding call. Errors: UNIMPLEMENTED when emulating an older version. */
 export async function answerFounding(
-  { machine, format }: Pick<LocalMember, 'machine' | 'format'>,
+  { machine, format, io }: Pick<LocalMember, 'machine' | 'format' | 'io'>,
   founding: Founding,
   question: { readonly from: MemberId; readonly its: PeerFounding },
 ): Promise<PeerFounding> {
   if (isOlderVersion({ commandFormat: format })) throw new StoreError('UNIMPLEMENTED');
   const { from, its } = question;
   if (from !== 0n) founding.heard(from, its);
-  return { ...foundingToWire(await founding.latest()), hasTakenPart: hasTakenPart(machine.members(), from) };
-}
-
-/** Returns a running member's response to a declared member that is about to start. */
-export function standingOf(member: LocalMember, founding: Founding): PeerStanding {
-  const { record } = founding;
-  const { term, lastIndex } = member.raftStatus();
-  // Restored members skip the founding protocol. A joining member's log begins empty, and a founder's at index 1.
-  const isJustRestored = record.incarnation === UNRECORDED && term <= 1 && lastIndex === 1;
-  return {
-    isBlank: !founding.isFounded || isJustRestored,
-    clusterId: member.clusterId,
-    memberId: member.id,
-    leader: member.leader,
-    members: member.machine.members(),
-    founders: foundingToWire(record).founders,
-  };
+  const record = await founding.latest();
+  return { ...foundingToWire(record, io.clock.wallMs()), hasTakenPart: hasTakenPart(machine.members(), from) };
 }
 
 /**

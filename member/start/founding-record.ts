@@ -3,7 +3,8 @@ import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
-import type { PeerFounding } from '../../proto/gen/peer.ts';
+import type { PeerFork, PeerFounding } from '../../proto/gen/peer.ts';
+import { type Lineage, lineageToWire, UNKNOWN_LINEAGE } from '../lineage/lineage.ts';
 
 /** The incarnation of a directory whose cluster is not founded yet. Its member neither votes nor serves. */
 export const NOT_FOUNDED = 0n;
@@ -22,14 +23,20 @@ export interface FoundingRecord {
   readonly incarnation: bigint;
   /** The directory id of each founder; empty if the incarnation is UNRECORDED. */
   readonly founders: ReadonlyMap<MemberId, bigint>;
+  readonly lineage: Lineage;
 }
 
 /** The record assumed for a directory that has none. */
-export const NO_RECORD: FoundingRecord = { directory: 0n, incarnation: UNRECORDED, founders: new Map() };
+export const NO_RECORD: FoundingRecord = {
+  directory: 0n,
+  incarnation: UNRECORDED,
+  founders: new Map(),
+  lineage: UNKNOWN_LINEAGE,
+};
 
 /** Returns the record for a founder's new directory. */
 export function newFounding(random: Random): FoundingRecord {
-  return { directory: randomId(random), incarnation: NOT_FOUNDED, founders: new Map() };
+  return { ...NO_RECORD, directory: randomId(random), incarnation: NOT_FOUNDED };
 }
 
 /** Returns a random 64-bit id that is not one of the reserved values. */
@@ -47,22 +54,31 @@ export async function readFounding(disk: Disk, dataDir: string): Promise<Foundin
     .map((line) => line.split(' '));
   const founders = new Map<MemberId, bigint>();
   const ids = new Map<string, bigint>();
+  const [forks, outlived]: [PeerFork[], bigint[]] = [[], []];
   for (const [name = '', first = '', second = ''] of lines) {
     if (name === 'founder') founders.set(idOf(first, path) as MemberId, idOf(second, path));
+    else if (name === 'fork') forks.push({ id: idOf(first, path), revision: Number(idOf(second, path)) });
+    else if (name === 'outlived') outlived.push(idOf(first, path));
     else ids.set(name, idOf(first, path));
   }
   const [directory, incarnation] = [ids.get('directory'), ids.get('incarnation')];
   if (directory === undefined || incarnation === undefined) throw notARecord(path);
-  return { directory, incarnation, founders };
+  const [originMs, beganMs] = [Number(ids.get('restored') ?? ids.get('founded') ?? 0), Number(ids.get('began') ?? 0)];
+  const lineage = { isRestored: ids.has('restored'), originMs, forks, beganMs, outlived };
+  return { directory, incarnation, founders, lineage };
 }
 
-/** Durably writes the record. */
+/** Durably writes the record. Earlier releases skip the lines that they do not know, if a number follows the name. */
 export async function keepFounding(disk: Disk, dataDir: string, record: FoundingRecord): Promise<void> {
-  const { directory, incarnation, founders } = record;
+  const { directory, incarnation, founders, lineage } = record;
   const lines = [
     `directory ${directory.toString(16)}`,
     `incarnation ${incarnation.toString(16)}`,
     ...[...founders].map(([member, its]) => `founder ${member.toString(16)} ${its.toString(16)}`),
+    `${lineage.isRestored ? 'restored' : 'founded'} ${lineage.originMs.toString(16)}`,
+    `began ${lineage.beganMs.toString(16)}`,
+    ...lineage.forks.map(({ id, revision }) => `fork ${id.toString(16)} ${revision.toString(16)}`),
+    ...lineage.outlived.map((id) => `outlived ${id.toString(16)}`),
   ];
   await disk.writeFileAtomically(pathOf(dataDir), utf8Bytes(`${lines.join('\n')}\n`));
 }
@@ -74,9 +90,14 @@ export async function dropFounding(disk: Disk, dataDir: string): Promise<void> {
 }
 
 /** Converts a record to its wire form. */
-export function foundingToWire(record: FoundingRecord): PeerFounding {
-  const founders = [...record.founders].map(([member, directory]) => ({ member, directory }));
-  return { directory: record.directory, incarnation: record.incarnation, founders, hasTakenPart: false };
+export function foundingToWire(record: FoundingRecord, wallMs: number): PeerFounding {
+  const { directory, incarnation } = record;
+  const lineage = lineageToWire(record.lineage, wallMs);
+  return { directory, incarnation, founders: foundersToWire(record), hasTakenPart: false, lineage };
+}
+
+export function foundersToWire({ founders }: FoundingRecord): PeerFounding['founders'] {
+  return [...founders].map(([member, directory]) => ({ member, directory }));
 }
 
 export function foundersFromWire({ founders }: PeerFounding): ReadonlyMap<MemberId, bigint> {

@@ -5,6 +5,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { PeerFounding } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import { beginLineage, type Lineage } from '../lineage/lineage.ts';
 import {
   type FoundingRecord,
   foundersFromWire,
@@ -74,6 +75,7 @@ export class Founding {
   /** Whether polling has ended. */
   #isSettled: boolean;
   #isStopped = false;
+  #amended: Promise<unknown> = Promise.resolve();
   #cancelTimer: () => void = () => undefined;
   #settle: () => void = () => undefined;
   /** Resolves when this member joins consensus or is stopped. */
@@ -104,6 +106,23 @@ export class Founding {
   async latest(): Promise<FoundingRecord> {
     if (this.#isSettled && !this.isFounded) await this.settled;
     return this.#record;
+  }
+
+  /** Changes the lineage of a founded cluster, durably and in the order of the calls. Errors: DiskError. */
+  amend(change: (own: Lineage) => Lineage): Promise<void> {
+    const amended = this.#amended.then(async () => {
+      const record = { ...this.#record, lineage: change(this.#record.lineage) };
+      if (record.lineage === this.#record.lineage || !this.isFounded || this.#isStopped) return;
+      await this.#options.keep(record);
+      this.#record = record;
+    });
+    this.#amended = amended.catch(() => undefined);
+    return amended;
+  }
+
+  /** Resolves when no change of the lineage is being written. */
+  get amended(): Promise<unknown> {
+    return this.#amended;
   }
 
   start(): void {
@@ -146,7 +165,7 @@ export class Founding {
     if (this.#asked.has(member)) return;
     this.#asked.add(member);
     try {
-      this.heard(member, await this.#options.ask(member, foundingToWire(this.#record)));
+      this.heard(member, await this.#options.ask(member, foundingToWire(this.#record, this.#options.clock.wallMs())));
     } catch {
       // retried in the next round
     } finally {
@@ -192,11 +211,12 @@ export class Founding {
    * Persists the founding before this member acts in the new cluster. The first founder waits for the others to persist
    * it too, because it needs their votes.
    */
-  async #found(founding: Omit<FoundingRecord, 'directory'>, { isFirst = false } = {}): Promise<void> {
+  async #found(founding: Pick<FoundingRecord, 'incarnation' | 'founders'>, { isFirst = false } = {}): Promise<void> {
     const { clock, keep, others, ask, onFounded, onFailure } = this.#options;
     this.#isSettled = true;
     this.#cancelTimer();
-    const record = { ...founding, directory: this.#record.directory };
+    const lineage = beginLineage(clock.wallMs(), { isRestored: false });
+    const record = { ...founding, directory: this.#record.directory, lineage };
     try {
       await keep(record);
     } catch (error) {
@@ -205,7 +225,9 @@ export class Founding {
     }
     if (this.#isStopped) return;
     this.#record = record;
-    const notified = others().map((member) => ask(member, foundingToWire(record)).catch(() => undefined));
+    const notified = others().map((member) =>
+      ask(member, foundingToWire(record, clock.wallMs())).catch(() => undefined),
+    );
     if (isFirst) await Promise.race([Promise.all(notified), pause(clock, MEMBER_LIMITS.foundingLastPauseMs)]);
     this.#settle();
     if (!this.#isStopped) onFounded();

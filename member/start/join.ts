@@ -6,6 +6,7 @@ import { EMPTY_PEER_FOUNDING } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
 import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
+import { lineageFromWire } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { PeerDialog } from '../peers/dialog.ts';
@@ -176,7 +177,8 @@ async function askForFounding(address: string, config: MemberConfig, io: MemberI
   const question = { case: 'founding', founding: EMPTY_PEER_FOUNDING } as const;
   try {
     const { founding } = resultOf(await askOnce(address, question, { config, io }), 'founding');
-    return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding) };
+    const lineage = lineageFromWire(founding.lineage, io.clock.wallMs());
+    return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding), lineage };
   } catch (error) {
     if (error instanceof StoreError && (error.code === 'UNIMPLEMENTED' || error.code === 'MEMBER_NOT_FOUND'))
       return NO_RECORD;

@@ -20,6 +20,7 @@ const MOVED = [
   'snapshots',
   'backend',
   'REMOVED',
+  'DISPLACED',
   'WAL_DIR',
   'REJOIN',
   'FOUNDING',

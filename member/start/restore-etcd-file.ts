@@ -6,9 +6,10 @@ import { assertDigest, databaseBytes, digestOf } from '../../storage/etcd-file/d
 import { type Imported, type ImportOptions, importRows } from '../../storage/etcd-file/import.ts';
 import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
+import { beginLineage } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
 import { listPossibleData, lockDirectories } from './data-directory.ts';
-import { dropFounding } from './founding-record.ts';
+import { keepFounding, NO_RECORD } from './founding-record.ts';
 import { RESTORING, restoreInside } from './restored-directory.ts';
 import { openMember } from './startup.ts';
 
@@ -85,7 +86,8 @@ export async function foundWithRows<T>(config: MemberConfig, io: MemberIo, load:
   const { wal, backends } = await openMember(config, io, { clock: io.clock, synced: () => undefined });
   try {
     // The cluster id already identifies the initial state, so the founding protocol is not needed.
-    await dropFounding(io.disk, config.dataDir);
+    const lineage = beginLineage(io.clock.wallMs(), { isRestored: true });
+    await keepFounding(io.disk, config.dataDir, { ...NO_RECORD, lineage });
     return await load(backends.backend);
   } finally {
     await wal.close();

@@ -18,6 +18,7 @@ import type { Wal } from '../../storage/wal/wal.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import { DamageReports } from '../background/damage-reports.ts';
 import type { MemberConfig } from '../config.ts';
+import { forkLineage } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
 import { isOlderVersion } from '../peers/hello.ts';
 import { type FoundCheckpoint, takeCheckpoint } from './checkpoint.ts';
@@ -238,7 +239,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   if (termThere === appliedTerm) {
     const commit = Math.max(hardState.commit, applied) as Index;
     const raftState = { hardState: { ...hardState, commit }, snapshot, entries, applied, conf: machine.conf() };
-    return { ...opened, raftState: await aloneIfForced(config, opened, raftState) };
+    return aloneIfForced(config, io, { ...opened, raftState });
   }
   // The member stopped between installing a snapshot and writing its marker, so write the marker now.
   const fresh = stateOf(machine);
@@ -246,7 +247,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   const vote = term === hardState.term ? hardState.vote : fresh.hardState.vote;
   const raftState = { ...fresh, hardState: { term, vote, commit: applied } };
   await wal.append({ hardState: raftState.hardState, snapshot: raftState.snapshot }, { sync: true });
-  return { ...opened, raftState: await aloneIfForced(config, opened, raftState) };
+  return aloneIfForced(config, io, { ...opened, raftState });
 }
 
 /** Returns the members for one that restarts before its first snapshot. Errors: see discoverCluster. */
@@ -265,13 +266,18 @@ async function checkRestored(
   await assertNotRestoredAlone(config, io, { ...opened.identity, members: opened.machine.members() });
 }
 
-async function aloneIfForced(
-  config: MemberConfig,
-  { identity, wal, backends, machine }: Omit<OpenedMember, 'raftState'>,
-  raftState: RaftState,
-): Promise<RaftState> {
-  if (config.forceNewCluster !== true) return raftState;
-  return forceNewCluster({ self: identity.memberId, wal, backend: backends.backend, machine, raftState });
+async function aloneIfForced(config: MemberConfig, io: MemberIo, opened: OpenedMember): Promise<OpenedMember> {
+  if (config.forceNewCluster !== true) return opened;
+  const self = opened.identity.memberId;
+  let { founding } = opened;
+  const recordFork = async (revision: number): Promise<void> => {
+    if (isOlder(config) || opened.isFounding) return;
+    const lineage = forkLineage(founding.lineage, { member: self, revision, wallMs: io.clock.wallMs() });
+    founding = { ...founding, lineage };
+    await keepFounding(io.disk, config.dataDir, founding);
+  };
+  const raftState = await forceNewCluster({ ...opened, self, backend: opened.backends.backend, recordFork });
+  return { ...opened, founding, raftState };
 }
 
 interface OpenedState {

@@ -3,6 +3,8 @@
 
 # The number of members. Change it with Helm, not with kubectl. 0 stops all members, and keeps their data.
 replicas: 3
+# While it equals replicas, an upgrade also stops surplus members that it cannot remove. That may end the quorum.
+forceReplicas: 0
 
 image:
   repository: localhost/keelson
@@ -78,7 +80,8 @@ backup:
   keepDaily: 30
   keepMonthly: 12
 
-# Applies only while all members' volumes are empty, and only once for each value.
+# Applies only while all members' volumes are empty, and only once for each value. A point that was set while the
+# cluster ran does not apply later.
 restore:
   # latest, a revision, or a time such as 2026-03-01T14:30:00Z.
   to: ""

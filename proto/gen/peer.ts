@@ -156,8 +156,10 @@ export interface PeerHello {
   readonly addresses: readonly string[];
   readonly protocolRevision: number;
   readonly incarnation: bigint;
+  readonly lineage: PeerLineage | undefined;
+  readonly quorum: PeerQuorum | undefined;
 }
-export const EMPTY_PEER_HELLO: PeerHello = { clusterId: 0n, from: 0n, to: 0n, protocolVersion: 0, serverVersion: '', removed: false, commandFormat: 0, addresses: [], protocolRevision: 0, incarnation: 0n };
+export const EMPTY_PEER_HELLO: PeerHello = { clusterId: 0n, from: 0n, to: 0n, protocolVersion: 0, serverVersion: '', removed: false, commandFormat: 0, addresses: [], protocolRevision: 0, incarnation: 0n, lineage: undefined, quorum: undefined };
 export function encodePeerHello(message: PeerHello): Uint8Array {
   return encode(message, writePeerHello);
 }
@@ -177,8 +179,18 @@ export function writePeerHello(w: Writer, m: PeerHello): void {
   }
   if (m.protocolRevision !== 0) w.uint32(72, m.protocolRevision);
   if (m.incarnation !== 0n) w.bigint(80, m.incarnation);
+  if (m.lineage !== undefined) {
+    const start = w.open(90);
+    writePeerLineage(w, m.lineage);
+    w.close(start);
+  }
+  if (m.quorum !== undefined) {
+    const start = w.open(98);
+    writePeerQuorum(w, m.quorum);
+    w.close(start);
+  }
 }
-const KNOWN_PEER_HELLO: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+const KNOWN_PEER_HELLO: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
 export function readPeerHello(r: Reader): PeerHello {
   let clusterId = 0n;
   let from = 0n;
@@ -190,6 +202,8 @@ export function readPeerHello(r: Reader): PeerHello {
   const addresses: string[] = [];
   let protocolRevision = 0;
   let incarnation = 0n;
+  let lineage: PeerLineage | undefined;
+  let quorum: PeerQuorum | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -222,11 +236,160 @@ export function readPeerHello(r: Reader): PeerHello {
       case 80:
         incarnation = r.uint64Big();
         break;
+      case 90: {
+        const outer = r.enter();
+        lineage = readPeerLineage(r);
+        r.leave(outer);
+        break;
+      }
+      case 98: {
+        const outer = r.enter();
+        quorum = readPeerQuorum(r);
+        r.leave(outer);
+        break;
+      }
       default:
         r.skip(tag, 'PeerHello', KNOWN_PEER_HELLO);
     }
   }
-  return { clusterId, from, to, protocolVersion, serverVersion, removed, commandFormat, addresses, protocolRevision, incarnation };
+  return { clusterId, from, to, protocolVersion, serverVersion, removed, commandFormat, addresses, protocolRevision, incarnation, lineage, quorum };
+}
+
+export interface PeerLineage {
+  readonly isRestored: boolean;
+  readonly originAgeMs: number;
+  readonly forks: readonly PeerFork[];
+  readonly ageMs: number;
+  readonly outlived: readonly bigint[];
+}
+export const EMPTY_PEER_LINEAGE: PeerLineage = { isRestored: false, originAgeMs: 0, forks: [], ageMs: 0, outlived: [] };
+export function encodePeerLineage(message: PeerLineage): Uint8Array {
+  return encode(message, writePeerLineage);
+}
+export function decodePeerLineage(bytes: Uint8Array): PeerLineage {
+  return decode(bytes, readPeerLineage);
+}
+export function writePeerLineage(w: Writer, m: PeerLineage): void {
+  if (m.isRestored) w.bool(8, m.isRestored);
+  if (m.originAgeMs !== 0) w.uint64(16, m.originAgeMs);
+  for (const item of m.forks) {
+    const start = w.open(26);
+    writePeerFork(w, item);
+    w.close(start);
+  }
+  if (m.ageMs !== 0) w.uint64(32, m.ageMs);
+  if (m.outlived.length !== 0) {
+    const start = w.open(42);
+    for (const item of m.outlived) w.packedBigint(item);
+    w.close(start);
+  }
+}
+const KNOWN_PEER_LINEAGE: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
+export function readPeerLineage(r: Reader): PeerLineage {
+  let isRestored = false;
+  let originAgeMs = 0;
+  const forks: PeerFork[] = [];
+  let ageMs = 0;
+  const outlived: bigint[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        isRestored = r.bool();
+        break;
+      case 16:
+        originAgeMs = r.uint64();
+        break;
+      case 26: {
+        const outer = r.enter();
+        forks.push(readPeerFork(r));
+        r.leave(outer);
+        break;
+      }
+      case 32:
+        ageMs = r.uint64();
+        break;
+      case 40:
+        outlived.push(r.uint64Big());
+        break;
+      case 42: {
+        const outer = r.enter();
+        while (r.more()) outlived.push(r.uint64Big());
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'PeerLineage', KNOWN_PEER_LINEAGE);
+    }
+  }
+  return { isRestored, originAgeMs, forks, ageMs, outlived };
+}
+
+export interface PeerFork {
+  readonly id: bigint;
+  readonly revision: number;
+}
+export const EMPTY_PEER_FORK: PeerFork = { id: 0n, revision: 0 };
+export function encodePeerFork(message: PeerFork): Uint8Array {
+  return encode(message, writePeerFork);
+}
+export function decodePeerFork(bytes: Uint8Array): PeerFork {
+  return decode(bytes, readPeerFork);
+}
+export function writePeerFork(w: Writer, m: PeerFork): void {
+  if (m.id !== 0n) w.bigint(8, m.id);
+  if (m.revision !== 0) w.int64(16, m.revision);
+}
+const KNOWN_PEER_FORK: ReadonlySet<number> = new Set([1, 2]);
+export function readPeerFork(r: Reader): PeerFork {
+  let id = 0n;
+  let revision = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        id = r.uint64Big();
+        break;
+      case 16:
+        revision = r.int64();
+        break;
+      default:
+        r.skip(tag, 'PeerFork', KNOWN_PEER_FORK);
+    }
+  }
+  return { id, revision };
+}
+
+export interface PeerQuorum {
+  readonly ageMs: number;
+  readonly leaderlessMs: number;
+}
+export const EMPTY_PEER_QUORUM: PeerQuorum = { ageMs: 0, leaderlessMs: 0 };
+export function encodePeerQuorum(message: PeerQuorum): Uint8Array {
+  return encode(message, writePeerQuorum);
+}
+export function decodePeerQuorum(bytes: Uint8Array): PeerQuorum {
+  return decode(bytes, readPeerQuorum);
+}
+export function writePeerQuorum(w: Writer, m: PeerQuorum): void {
+  if (m.ageMs !== 0) w.uint64(8, m.ageMs);
+  if (m.leaderlessMs !== 0) w.uint64(16, m.leaderlessMs);
+}
+const KNOWN_PEER_QUORUM: ReadonlySet<number> = new Set([1, 2]);
+export function readPeerQuorum(r: Reader): PeerQuorum {
+  let ageMs = 0;
+  let leaderlessMs = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        ageMs = r.uint64();
+        break;
+      case 16:
+        leaderlessMs = r.uint64();
+        break;
+      default:
+        r.skip(tag, 'PeerQuorum', KNOWN_PEER_QUORUM);
+    }
+  }
+  return { ageMs, leaderlessMs };
 }
 
 export interface RaftEntry {
@@ -2105,8 +2268,9 @@ export interface PeerFounding {
   readonly incarnation: bigint;
   readonly founders: readonly PeerFounder[];
   readonly hasTakenPart: boolean;
+  readonly lineage: PeerLineage | undefined;
 }
-export const EMPTY_PEER_FOUNDING: PeerFounding = { directory: 0n, incarnation: 0n, founders: [], hasTakenPart: false };
+export const EMPTY_PEER_FOUNDING: PeerFounding = { directory: 0n, incarnation: 0n, founders: [], hasTakenPart: false, lineage: undefined };
 export function encodePeerFounding(message: PeerFounding): Uint8Array {
   return encode(message, writePeerFounding);
 }
@@ -2122,13 +2286,19 @@ export function writePeerFounding(w: Writer, m: PeerFounding): void {
     w.close(start);
   }
   if (m.hasTakenPart) w.bool(32, m.hasTakenPart);
+  if (m.lineage !== undefined) {
+    const start = w.open(42);
+    writePeerLineage(w, m.lineage);
+    w.close(start);
+  }
 }
-const KNOWN_PEER_FOUNDING: ReadonlySet<number> = new Set([1, 2, 3, 4]);
+const KNOWN_PEER_FOUNDING: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
 export function readPeerFounding(r: Reader): PeerFounding {
   let directory = 0n;
   let incarnation = 0n;
   const founders: PeerFounder[] = [];
   let hasTakenPart = false;
+  let lineage: PeerLineage | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2146,11 +2316,17 @@ export function readPeerFounding(r: Reader): PeerFounding {
       case 32:
         hasTakenPart = r.bool();
         break;
+      case 42: {
+        const outer = r.enter();
+        lineage = readPeerLineage(r);
+        r.leave(outer);
+        break;
+      }
       default:
         r.skip(tag, 'PeerFounding', KNOWN_PEER_FOUNDING);
     }
   }
-  return { directory, incarnation, founders, hasTakenPart };
+  return { directory, incarnation, founders, hasTakenPart, lineage };
 }
 
 export interface PeerFounder {
@@ -2187,20 +2363,39 @@ export function readPeerFounder(r: Reader): PeerFounder {
   return { member, directory };
 }
 
-export interface PeerStandingRequest {}
-export const EMPTY_PEER_STANDING_REQUEST: PeerStandingRequest = {  };
+export interface PeerStandingRequest {
+  readonly caller: PeerStanding | undefined;
+}
+export const EMPTY_PEER_STANDING_REQUEST: PeerStandingRequest = { caller: undefined };
 export function encodePeerStandingRequest(message: PeerStandingRequest): Uint8Array {
   return encode(message, writePeerStandingRequest);
 }
 export function decodePeerStandingRequest(bytes: Uint8Array): PeerStandingRequest {
   return decode(bytes, readPeerStandingRequest);
 }
-export function writePeerStandingRequest(_w: Writer, _m: PeerStandingRequest): void {
+export function writePeerStandingRequest(w: Writer, m: PeerStandingRequest): void {
+  if (m.caller !== undefined) {
+    const start = w.open(10);
+    writePeerStanding(w, m.caller);
+    w.close(start);
+  }
 }
-const KNOWN_PEER_STANDING_REQUEST: ReadonlySet<number> = new Set([]);
+const KNOWN_PEER_STANDING_REQUEST: ReadonlySet<number> = new Set([1]);
 export function readPeerStandingRequest(r: Reader): PeerStandingRequest {
-  for (let tag = r.tag(); tag !== 0; tag = r.tag()) r.skip(tag, 'PeerStandingRequest', KNOWN_PEER_STANDING_REQUEST);
-  return {};
+  let caller: PeerStanding | undefined;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        caller = readPeerStanding(r);
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'PeerStandingRequest', KNOWN_PEER_STANDING_REQUEST);
+    }
+  }
+  return { caller };
 }
 
 export interface PeerStanding {
@@ -2209,9 +2404,12 @@ export interface PeerStanding {
   readonly members: readonly Member[];
   readonly memberId: bigint;
   readonly leader: bigint;
+  readonly quorum: PeerQuorum | undefined;
   readonly founders: readonly PeerFounder[];
+  readonly lineage: PeerLineage | undefined;
+  readonly displacedId: bigint;
 }
-export const EMPTY_PEER_STANDING: PeerStanding = { isBlank: false, clusterId: 0n, members: [], memberId: 0n, leader: 0n, founders: [] };
+export const EMPTY_PEER_STANDING: PeerStanding = { isBlank: false, clusterId: 0n, members: [], memberId: 0n, leader: 0n, quorum: undefined, founders: [], lineage: undefined, displacedId: 0n };
 export function encodePeerStanding(message: PeerStanding): Uint8Array {
   return encode(message, writePeerStanding);
 }
@@ -2228,20 +2426,34 @@ export function writePeerStanding(w: Writer, m: PeerStanding): void {
   }
   if (m.memberId !== 0n) w.bigint(32, m.memberId);
   if (m.leader !== 0n) w.bigint(40, m.leader);
+  if (m.quorum !== undefined) {
+    const start = w.open(66);
+    writePeerQuorum(w, m.quorum);
+    w.close(start);
+  }
   for (const item of m.founders) {
     const start = w.open(50);
     writePeerFounder(w, item);
     w.close(start);
   }
+  if (m.lineage !== undefined) {
+    const start = w.open(58);
+    writePeerLineage(w, m.lineage);
+    w.close(start);
+  }
+  if (m.displacedId !== 0n) w.bigint(72, m.displacedId);
 }
-const KNOWN_PEER_STANDING: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6]);
+const KNOWN_PEER_STANDING: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 8, 6, 7, 9]);
 export function readPeerStanding(r: Reader): PeerStanding {
   let isBlank = false;
   let clusterId = 0n;
   const members: Member[] = [];
   let memberId = 0n;
   let leader = 0n;
+  let quorum: PeerQuorum | undefined;
   const founders: PeerFounder[] = [];
+  let lineage: PeerLineage | undefined;
+  let displacedId = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2262,17 +2474,32 @@ export function readPeerStanding(r: Reader): PeerStanding {
       case 40:
         leader = r.uint64Big();
         break;
+      case 66: {
+        const outer = r.enter();
+        quorum = readPeerQuorum(r);
+        r.leave(outer);
+        break;
+      }
       case 50: {
         const outer = r.enter();
         founders.push(readPeerFounder(r));
         r.leave(outer);
         break;
       }
+      case 58: {
+        const outer = r.enter();
+        lineage = readPeerLineage(r);
+        r.leave(outer);
+        break;
+      }
+      case 72:
+        displacedId = r.uint64Big();
+        break;
       default:
         r.skip(tag, 'PeerStanding', KNOWN_PEER_STANDING);
     }
   }
-  return { isBlank, clusterId, members, memberId, leader, founders };
+  return { isBlank, clusterId, members, memberId, leader, quorum, founders, lineage, displacedId };
 }
 
 export interface PeerMemberStatusRequest {}

@@ -125,8 +125,14 @@ function startArchiver(member: Member, settings: ArchiveSettings, { logger, host
   if (certificates !== undefined && !archive.isEncrypted)
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates, host));
-  const ofMaster = certificates?.layout === 'master' && masterOptions(member, settings.storePrefix);
-  return new Archiver(member, { archive, logger, files, retention, ...ofMaster });
+  const own = certificates?.layout === 'master' ? masterOptions(member, settings.storePrefix) : followFork(member);
+  return new Archiver(member, { archive, logger, files, retention, ...own });
+}
+
+/** Gives a forced cluster timelines of its own, because the members that it has left may still write to theirs. */
+function followFork({ keeper }: Member): Pick<ArchiverOptions, 'writer'> {
+  const fork = keeper.lineage.forks.at(-1);
+  return fork === undefined ? {} : { writer: () => ({ id: `fork-${fork.id.toString(16)}`, parent: undefined }) };
 }
 
 /** Returns the options in which a master's archiver differs from others. */

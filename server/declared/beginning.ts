@@ -6,6 +6,7 @@ import { CLOCK_LIMITS, S3_LIMITS } from '../../backup/limits.ts';
 import { planRestore } from '../../backup/read/plan.ts';
 import { fromAnyBase, type Restored, raisedRevision, restoreInto, restoreToken } from '../../backup/read/restore.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
+import { readUnusedRestores } from '../../backup/unused-restores.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { DeclaredRestore } from '../../config/member/declared-options.ts';
@@ -56,12 +57,21 @@ async function planRestoring(
 ): Promise<PlannedBeginning> {
   const { config, backup, restore, io, logger } = sources;
   const restoredTo = describeRestore(restore);
+  const forNewest = `for the newest data, set restore-to to latest and restore-from-timeline to ${timelines.at(-1)?.number}`;
   const done = timelines.find((timeline) => timeline.restoredTo === restoredTo);
   if (done !== undefined)
-    return rejected(
-      `the restore to ${restoredTo} was done before, and began timeline ${done.number}: for the newest data, set restore-to to latest and restore-from-timeline to ${timelines.at(-1)?.number}`,
-    );
+    return rejected(`the restore to ${restoredTo} was done before, and began timeline ${done.number}: ${forNewest}`);
   const plan = await planRestore(archive, restore.target, restore.timeline);
+  const isLatest = restore.target.type === 'latest' && plan.listing.timeline.number === timelines.at(-1)?.number;
+  const outdated = isLatest ? [] : await findOutdatedRequests(archive, timelines);
+  if (outdated.includes(restoredTo)) {
+    const { number } = plan.listing.timeline;
+    const isTaken = outdated.includes(describeRestore({ ...restore, timeline: number }));
+    const again = isTaken ? 'name that point in another way' : `set restore-from-timeline to ${number}`;
+    return rejected(
+      `the restore to ${restoredTo} was requested while the cluster ran, and it has continued since: ${forNewest}; to give up all writes after that point nevertheless, ${again}`,
+    );
+  }
   const running = await findRunningSource(archive, { clock: io.clock, quietMs: CLOCK_LIMITS.watchMs });
   if (running !== undefined) return rejected(`another cluster still writes timeline ${running} of the archive`);
   const options = { raiseTo: raisedRevision(plan, Number(DEFAULT_BUMP)), dropAuth: false };
@@ -92,16 +102,26 @@ async function planRestoring(
   };
 }
 
+/** Returns the requests that a running cluster has seen before its last write. */
+async function findOutdatedRequests(archive: Archive, timelines: readonly Timeline[]): Promise<readonly string[]> {
+  const readable = timelines.filter(({ id }) => id !== '');
+  const notes = (await Promise.all(readable.map((timeline) => readUnusedRestores(archive, timeline)))).flat();
+  const heads = notes.length === 0 ? [] : await Promise.all(readable.map((timeline) => archive.head(timeline)));
+  const newest = Math.max(...heads.map((head) => head?.revision ?? 0));
+  return notes.filter(({ revision }) => revision < newest).map(({ request }) => request);
+}
+
 /** Returns the text by which the archive remembers a restore. It must not change between releases. */
-function describeRestore({ target, timeline }: DeclaredRestore): string {
+export function describeRestore({ target, timeline }: DeclaredRestore): string {
   const place = timeline === undefined ? '' : ` in timeline ${timeline}`;
   if (target.type === 'latest') return `latest${place}`;
   return (target.type === 'time' ? new Date(target.timeMs).toISOString() : `revision ${target.revision}`) + place;
 }
 
-function useArchive<T>(
+/** Errors: those of `work`. */
+export function useArchive<T>(
   settings: ArchiveSettings,
-  { host }: BeginningSources,
+  { host }: Pick<BeginningSources, 'host'>,
   work: (archive: Archive) => Promise<T>,
 ): Promise<T> {
   const archive = host.openArchive(settings, { attempts: S3_LIMITS.commandAttempts });

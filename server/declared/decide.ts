@@ -1,7 +1,9 @@
 /** Decides how a declared member starts. It has no I/O; docs/reference/declared-members.md has the same table. */
 
 import { assert } from '../../base/assert.ts';
+import { type Checked, NO, unknown, yes } from '../../base/checked.ts';
 import type { MemberConfig } from '../../member/config.ts';
+import { relate, type Sighting } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { PeerStanding } from '../../proto/gen/peer.ts';
 
@@ -13,11 +15,20 @@ export type Directory =
   /** It has data that must not take part in the cluster again. */
   | { readonly type: 'unusable'; readonly reason: string };
 
-/** Another declared member, and its response or the reason for none. It `isAbsent` if nothing accepts a connection. */
-export type Peer = { readonly name: string; readonly url: string } & (
-  | { readonly standing: PeerStanding; readonly failure?: undefined; readonly isAbsent?: undefined }
-  | { readonly standing?: undefined; readonly failure: string; readonly isAbsent: boolean }
+/** Why a member has not responded. Only a refused connection or a name that does not exist means `stopped`. */
+export type Silence = 'stopped' | 'unanswered' | 'rejected';
+
+/** Another member, and its response or the reason for none. `sighting` is set if it has usable data. */
+export type Peer = { readonly name: string; readonly url: string; readonly sighting?: Sighting | undefined } & (
+  | { readonly standing: PeerStanding; readonly failure?: undefined; readonly silence?: undefined }
+  | { readonly standing?: undefined; readonly failure: string; readonly silence: Silence }
 );
+
+/** Returns whether a member's process runs. */
+export function runs({ standing, failure, silence }: Peer): Checked<PeerStanding> {
+  if (standing !== undefined) return yes(standing);
+  return silence === 'stopped' ? NO : unknown(failure);
+}
 
 /** How the archive lets a cluster begin. All founders must arrive at the same `clusterId`. */
 export type Beginning =
@@ -55,13 +66,26 @@ export function decide(situation: Situation): Decision {
     return wait(`${config.name} is declared with ${own.peerUrls.join()}, but has ${config.advertisePeerUrls.join()}`);
   if (quorum !== undefined) return joinUnlessBusy(situation, quorum);
   const withData = peers.filter(({ standing }) => standing?.isBlank === false);
-  if (directory.type === 'unusable') return wait(`${directory.reason}; to rejoin, it needs a quorum${listed(peers)}`);
-  if (withData.length > 0) return wait(`the cluster exists, but has no quorum without this member${listed(peers)}`);
+  if (directory.type === 'unusable')
+    return wait(`${directory.reason}; to rejoin, it needs a quorum${listed(peers)}${adviseIfNoneIsLeft(situation)}`);
+  if (withData.length > 0)
+    return wait(
+      `the cluster exists, but has no quorum without this member${listed(peers)}${adviseIfNoneIsLeft(situation)}`,
+    );
   if (config.initialClusterState === 'existing')
     return wait(`--initial-cluster-state is existing, but no cluster responds${listed(peers)}`);
   if (peers.some(({ standing }) => standing === undefined))
     return wait(`a new cluster needs all declared members, since any of them may have data${listed(peers)}`);
   return begin(situation);
+}
+
+/** If every declared member is blank or has unusable data, no quorum can come from them. */
+function adviseIfNoneIsLeft({ config, directory, peers }: Situation): string {
+  if (peers.some(({ standing }) => standing === undefined || standing.memberId !== 0n || standing.displacedId !== 0n))
+    return '';
+  const own = directory.type === 'unusable' ? [config.name] : [];
+  const unusable = [...own, ...peers.flatMap(({ name, standing }) => (standing?.isBlank ? [] : name))].sort();
+  return `. No declared member has usable data; if another member has, declare it. To found or restore a cluster instead, start ${unusable.join(', ')} with empty volumes, which gives up their old data`;
 }
 
 /** Reports whether the cluster has a place for this very directory, from its founding or from `etcdctl member add`. */
@@ -75,8 +99,14 @@ function isExpected({ config, peers }: Situation, ownDirectory: bigint | undefin
   });
 }
 
-/** A cluster takes one learner at a time. */
-function joinUnlessBusy({ config }: Situation, quorum: Quorum): Decision {
+/** A cluster takes one learner at a time, and a member must not strengthen the one of two that is about to stop. */
+function joinUnlessBusy({ config, peers }: Situation, quorum: Quorum): Decision {
+  const chosen = peers.find(({ url }) => url === quorum.url);
+  const rivals = peers.filter(
+    ({ sighting }) => sighting?.standing.leader && chosen?.sighting && relate(chosen.sighting, sighting) !== 'same',
+  );
+  if (rivals.length > 0)
+    return wait(`${chosen?.name} and ${names(rivals)} serve as two clusters; one of them must stop`);
   const learner = quorum.members.find((each) => each.isLearner && !isEntryOf(each, config.advertisePeerUrls));
   if (learner === undefined) return { type: 'join', quorum };
   return wait(`members join one at a time, and ${learner.name || learner.peerURLs.join()} is still a learner`);
@@ -112,6 +142,7 @@ function listed(peers: readonly Peer[]): string {
 function describe({ name, standing, failure }: Peer): string {
   if (standing === undefined) return `${name} does not respond: ${failure}`;
   if (standing.isBlank) return `${name} is empty`;
+  if (standing.displacedId !== 0n) return `${name} has stopped for another cluster`;
   return standing.memberId === 0n ? `${name} has old data and waits too` : `${name} runs`;
 }
 

@@ -5,7 +5,7 @@ import type { Disk } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { lockDirectories } from '../../member/start/data-directory.ts';
 import { dropFounding, NOT_FOUNDED, readFounding } from '../../member/start/founding-record.ts';
-import { decodeMetadata } from '../../member/start/metadata.ts';
+import { decodeMetadata, type MemberMetadata } from '../../member/start/metadata.ts';
 import { finishSettingAside, isAsideName, rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import { isMarkedRemoved } from '../../member/start/removed.ts';
 import { finishRestore, RESTORING } from '../../member/start/restored-directory.ts';
@@ -27,17 +27,21 @@ export function inspectDirectory(disk: Disk, config: MemberConfig): Promise<Dire
     const hasLog = await walExists(disk, walPath(config));
     if (record?.incarnation === NOT_FOUNDED && record.directory !== 0n) {
       if (!hasLog) return { type: 'empty' };
-      return { type: 'empty', founder: { directory: record.directory, clusterId: await readClusterId(disk, config) } };
+      return {
+        type: 'empty',
+        founder: { directory: record.directory, clusterId: (await readIdentity(disk, config)).clusterId },
+      };
     }
     const isUsed = hasLog || (await disk.exists(join(dataDir, 'backend')));
     return isUsed || (await rejoinId(disk, dataDir)) !== undefined ? { type: 'member' } : { type: 'empty' };
   });
 }
 
-async function readClusterId(disk: Disk, config: MemberConfig): Promise<bigint> {
+/** Reads the IDs in a locked directory's log. Errors: WalError. */
+export async function readIdentity(disk: Disk, config: MemberConfig): Promise<MemberMetadata> {
   const { wal, content } = await openWal(disk, walPath(config));
   await wal.close();
-  return decodeMetadata(content.metadata).clusterId;
+  return decodeMetadata(content.metadata);
 }
 
 /** Deletes what an unfinished founding or restore has left in an `empty` directory. */

@@ -14,7 +14,7 @@ const ignore = (): void => undefined;
 export async function listenWhileWaiting(
   { listenPeerAddresses, serverVersion }: MemberConfig,
   { network, clock }: PeerIo,
-  standing: () => Pick<PeerStanding, 'isBlank' | 'clusterId' | 'members'>,
+  standing: () => Partial<PeerStanding>,
 ): Promise<() => Promise<void>> {
   const options: Parameters<typeof serveConnection>[1] = {
     clock,

@@ -6,40 +6,68 @@ import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { NetworkError } from '../../io/interfaces.ts';
 import { type InitialMember, peerAddressOf } from '../../member/config.ts';
+import { sightingOf } from '../../member/lineage/relation.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import type { PeerQuestion, PeerResult } from '../../member/peers/calls.ts';
 import { PeerDialog } from '../../member/peers/dialog.ts';
 import { joiningIdentity } from '../../member/peers/hello.ts';
 import { resultOf } from '../../member/peers/peers.ts';
+import type { Member } from '../../proto/gen/etcd.ts';
+import type { PeerStanding } from '../../proto/gen/peer.ts';
 import { HOST_LIMITS } from '../host/limits.ts';
-import type { Peer, Quorum } from './decide.ts';
+import type { Peer, Quorum, Silence } from './decide.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 
 export type PeerIo = Pick<MemberIo, 'clock' | 'network'>;
 
-/** No process has accepted the connection. */
-class AbsentError extends StoreError {}
+/** No connection could be made. */
+class ConnectError extends StoreError {
+  readonly silence: Silence;
 
-/** Asks all members for their standing. A member with several peer URLs is asked at each, until one responds. */
-export function survey(io: PeerIo, members: readonly InitialMember[]): Promise<readonly Peer[]> {
-  const question = { case: 'standing', standing: {} } as const;
+  constructor({ code, message }: NetworkError) {
+    super('TIMEOUT_CONNECTION_LOST', message);
+    const isStopped = code === 'REFUSED' || code === 'NO_SUCH_NAME';
+    this.silence = isStopped ? 'stopped' : code === 'TLS' ? 'rejected' : 'unanswered';
+  }
+}
+
+/**
+ * Asks all members for their standing. A member with several peer URLs is asked at each, until one responds. A running
+ * member passes its own standing as `caller`.
+ */
+export function survey(io: PeerIo, members: readonly InitialMember[], caller?: PeerStanding): Promise<readonly Peer[]> {
+  const question = { case: 'standing', standing: { caller } } as const;
   return Promise.all(
     members.map(async ({ name, peerUrls }): Promise<Peer> => {
       let failure = '';
-      let isAbsent = true;
+      let silence: Silence = 'stopped';
       for (const url of peerUrls) {
         try {
           const { standing } = resultOf(await ask(io, url, question, DECLARED_LIMITS.askMs), 'standing');
-          return { name, url, standing };
+          return { name, url, standing, sighting: sightingOf(standing, io.clock.wallMs()) };
         } catch (error) {
           const isOlder = error instanceof StoreError && error.code === 'UNIMPLEMENTED';
-          isAbsent &&= error instanceof AbsentError;
+          if (silence === 'stopped') silence = error instanceof ConnectError ? error.silence : 'rejected';
           failure = isOlder ? 'it runs a release before 0.6.0' : messageOf(error);
         }
       }
-      return { name, url: peerUrls.join(), failure, isAbsent };
+      return { name, url: peerUrls.join(), failure, silence };
     }),
   );
+}
+
+/** Returns a member of a cluster in the form of a declared one. A member that has never run has no name. */
+export const asDeclared = ({ name, peerURLs }: Member): InitialMember => ({
+  name: name || peerURLs.join(),
+  peerUrls: peerURLs,
+});
+
+/** Returns `members`, followed by those of `more` that have other peer URLs. */
+export function including(members: readonly InitialMember[], more: readonly InitialMember[]): readonly InitialMember[] {
+  const all = [...members];
+  for (const next of more)
+    if (!all.some(({ peerUrls }) => peerUrls.some((url) => next.peerUrls.includes(url)))) all.push(next);
+  return all;
 }
 
 /** Returns the members if one of the peers is a voter that can confirm them with a quorum. */
@@ -76,6 +104,6 @@ async function ask(io: PeerIo, url: string, question: PeerQuestion, timeoutMs: n
     return await PeerDialog.askOnce(peerAddressOf(url), io, { self, question, timeoutMs });
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;
-    throw new (error.code === 'TLS' ? StoreError : AbsentError)('TIMEOUT_CONNECTION_LOST', error.message);
+    throw new ConnectError(error);
   }
 }

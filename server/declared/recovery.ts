@@ -4,10 +4,12 @@ import type { Declaration } from '../../config/member/declared-options.ts';
 import { DEFAULT_BUMP } from '../../config/snapshot-flags.ts';
 import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
+import { relate, type Sighting, sightingOf } from '../../member/lineage/relation.ts';
 import type { Member } from '../../member/member.ts';
-import { isEntryOf, type Peer } from './decide.ts';
+import { isEntryOf, type Peer, runs } from './decide.ts';
+import { describeJoining, describeRival } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
-import { survey } from './peers.ts';
+import { asDeclared, including, survey } from './peers.ts';
 import { repeat } from './settle.ts';
 
 interface RecoveryWatch {
@@ -17,35 +19,88 @@ interface RecoveryWatch {
   readonly advise: (text: string) => void;
 }
 
+/** A member without a leader, and the other declared members and voters. */
+interface Outage {
+  readonly own: Sighting;
+  readonly declared: readonly Peer[];
+  readonly undeclared: readonly Peer[];
+}
+
 /**
- * Returns true once the declaration asks this member to continue alone, and all other declared members are blank.
- * Returns false when the member stops. The request names the member's revision, so it cannot apply a second time.
+ * Returns true once the declaration asks this member to continue alone, all other declared members are blank, and no
+ * other voter responds with data. Returns false when the member stops. The request names the member's revision, so it
+ * cannot apply a second time.
  */
 export async function awaitRecovery(member: Member, { declaration, advise }: RecoveryWatch): Promise<boolean> {
+  const { io, name, keeper } = member;
   const isLeaderless = (): boolean => member.isRunning && member.leader === 0n && member.raftStatus().term > 1;
-  for (; member.isRunning; await sleep(member.io.clock, DECLARED_LIMITS.quorumMs)) {
+  for (; member.isRunning; await sleep(io.clock, DECLARED_LIMITS.quorumMs)) {
     const declared = isLeaderless() ? declaration() : undefined;
-    if (declared === undefined || !declared.members.some(({ name }) => name === member.name)) continue;
-    const others = declared.members.filter(({ name }) => name !== member.name);
-    const peers = await survey(member.io, others);
-    if (!isLeaderless() || mayRegainQuorum(member, peers)) continue;
-    const { revision } = member.machine;
-    const rivals = peers.filter(({ standing }) => standing?.isBlank !== true).map(({ name }) => name);
-    if (rivals.length === 0 && declared.recoverAt === revision) return true;
-    const first = rivals.length === 0 ? '' : `let ${rivals.join(', ')} start with empty volumes, and `;
-    const isOutdated = declared.recoverAt !== undefined && declared.recoverAt !== revision;
-    const given = isOutdated ? ` instead of ${declared.recoverAt}` : '';
-    advise(
-      `a majority of the voters is empty or not declared: bring them back, or restore the archive, or else ${first}set recover-at to ${revision}${given} to continue with the data of ${member.name}, which may lack the last writes`,
-    );
+    if (declared === undefined || !declared.members.some((each) => each.name === name)) continue;
+    const others = declared.members.filter((each) => each.name !== name);
+    const voters = member.machine.members().filter(({ ID, isLearner }) => !isLearner && ID !== member.id);
+    const peers = await survey(io, including(others, voters.map(asDeclared)));
+    const own = sightingOf(keeper.standing, io.clock.wallMs());
+    if (own === undefined || !isLeaderless()) continue;
+    const outage = { own, declared: peers.slice(0, others.length), undeclared: peers.slice(others.length) };
+    if (mayRegainQuorum(outage)) continue;
+    const [{ revision }, { recoverAt }] = [member.machine, declared];
+    if (findObstacles(outage).length === 0 && recoverAt === revision) return true;
+    advise(describeOutage(outage, { name, revision, recoverAt }));
   }
   return false;
 }
 
-function mayRegainQuorum({ id, machine }: Member, peers: readonly Peer[]): boolean {
-  const voters = machine.members().filter(({ isLearner }) => !isLearner);
-  const urls = peers.flatMap(({ url, standing }) => (standing?.isBlank === true ? [] : url.split(',')));
-  return 2 * voters.filter((voter) => voter.ID === id || isEntryOf(voter, urls)).length > voters.length;
+/** A declared voter that does not respond is expected back. One whose data is damaged or replaced can never vote. */
+function mayRegainQuorum({ own, declared, undeclared }: Outage): boolean {
+  const { members, memberId } = own.standing;
+  const mayVote = (peer: Peer): boolean =>
+    runs(peer).match({
+      yes: () => peer.sighting !== undefined && relate(own, peer.sighting) === 'same',
+      no: () => declared.includes(peer),
+      unknown: () => declared.includes(peer),
+    });
+  const urls = [...declared, ...undeclared].filter(mayVote).flatMap(({ url }) => url.split(','));
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  return 2 * voters.filter((voter) => voter.ID === memberId || isEntryOf(voter, urls)).length > voters.length;
+}
+
+/** Returns the members that must be blank before this one continues alone. */
+const findObstacles = ({ declared, undeclared }: Outage): readonly Peer[] => [
+  ...declared.filter(({ standing }) => standing?.isBlank !== true),
+  ...undeclared.filter(({ standing }) => standing?.isBlank === false),
+];
+
+function describeOutage(
+  outage: Outage,
+  {
+    name,
+    revision,
+    recoverAt,
+  }: { readonly name: string; readonly revision: number; readonly recoverAt: number | undefined },
+): string {
+  const { own, declared, undeclared } = outage;
+  const obstacles = findObstacles(outage).map((peer) => peer.name);
+  const first = obstacles.length === 0 ? '' : `start ${obstacles.join(', ')} with empty volumes, and `;
+  const given = recoverAt !== undefined && recoverAt !== revision ? ` instead of ${recoverAt}` : '';
+  const recover = `${first}set recover-at to ${revision}${given} to continue with the data of ${name}, which gives up all writes that only other members have`;
+  const rival = [...declared, ...undeclared].find(
+    ({ sighting }) => sighting !== undefined && sighting.standing.leader !== 0n && relate(own, sighting) !== 'same',
+  )?.sighting;
+  if (rival !== undefined)
+    return `${describeRival({ own, rival })}. ${describeJoining(own, rival)}. Or else ${recover}`;
+  const absent = undeclared.flatMap((peer) =>
+    runs(peer).match<string | readonly never[]>({
+      yes: () => [],
+      no: () => `${peer.name} is stopped`,
+      unknown: () => `${peer.name} does not respond, and may be running`,
+    }),
+  );
+  const cause =
+    absent.length === 0
+      ? 'a majority of the voters has lost its data: restore the archive'
+      : `voters that are not declared may still have their data (${absent.join('; ')}): declare and start them again. If their data is lost, restore the archive`;
+  return `${cause}, or else ${recover}`;
 }
 
 /** Raises the revision of a recovered member above those that the lost members may have reached. */

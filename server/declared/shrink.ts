@@ -3,57 +3,135 @@ import { createFailure } from '../../config/usage-error.ts';
 import { statusOf } from '../../etcd-client/status.ts';
 import { sleep } from '../../io/timers.ts';
 import type { InitialMember } from '../../member/config.ts';
+import { relate } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { pollUntil } from '../host/wait.ts';
 import { formatMember } from '../membership/steps.ts';
-import { isEntryOf, type Peer, type Quorum } from './decide.ts';
+import { isEntryOf, type Peer, type Quorum, runs } from './decide.ts';
 import { DECLARED_LIMITS } from './limits.ts';
-import { clusterAt, findQuorum, type PeerIo, survey } from './peers.ts';
+import { asDeclared, clusterAt, findQuorum, including, type PeerIo, survey } from './peers.ts';
 
 export interface ShrinkOptions {
   /** The members that stay. */
   readonly declared: readonly InitialMember[];
-  /** How long to wait for any of them to run. */
+  /** All members that may be running. Without them, only the members that stay can name the others. */
+  readonly former: readonly InitialMember[] | undefined;
+  /** How long to wait for a member that stays to run. */
   readonly waitMs: number;
   readonly timeoutMs: number;
   readonly isDryRun: boolean;
   /** Whether to succeed if there is no quorum, and none of the undeclared members runs. */
   readonly skipsStopped: boolean;
+  /** Whether to succeed although members are left that it cannot remove. */
+  readonly isForced: boolean;
   readonly say: (line: string) => void;
 }
 
+/** The end of a round: the last line of a success, the reason to fail, or neither after a removal. */
+interface Progress {
+  readonly done?: string;
+  readonly obstacle?: string;
+  /** Set if waiting is unlikely to help. */
+  readonly isFinal?: boolean;
+}
+
 /**
- * Removes the members that are not declared, one at a time. It succeeds if no declared member runs, so that it does not
- * block the upgrade that starts or repairs a cluster. Errors: ExitError.
+ * Removes the members that are not declared, one at a time. It succeeds if all members are known to be stopped, so that
+ * it does not block the upgrade that starts or repairs a cluster. Errors: ExitError.
  */
 export async function shrinkCluster(io: PeerIo, options: ShrinkOptions): Promise<void> {
-  const { declared, say } = options;
-  const isKept = (member: Member): boolean =>
-    declared.some(({ name, peerUrls }) => name === member.name || isEntryOf(member, peerUrls));
+  const shrink = new Shrink(io, options);
   let peers = await surveyUntilRunning(io, options);
-  if (!peers.some(knowsMembers)) {
-    const details = peers.map(describe).join('; ');
-    if (peers.every(({ isAbsent }) => isAbsent !== false)) return say(`no declared member runs (${details})`);
-    throw createFailure(`cannot ask the members (${details}): check the peer certificate`);
-  }
-  const untilMs = io.clock.nowMs() + options.timeoutMs;
-  for (let listed: readonly Member[] = []; ; peers = await survey(io, declared)) {
-    const quorum = await findQuorum(io, peers);
-    if (peers.some(knowsMembers)) listed = quorum?.members ?? peers.flatMap(({ standing }) => standing?.members ?? []);
-    const surplus = [...new Map(listed.filter((each) => !isKept(each)).map((each) => [each.ID, each])).values()];
-    const text = surplus.map(formatMember).join(', ');
-    if (surplus.length === 0) return say('the cluster has no undeclared member');
-    if (options.isDryRun) return say(`would remove ${text}`);
-    if (quorum === undefined && options.skipsStopped && (await areStopped(io, surplus)))
-      return say(`skipped ${text}: they do not run, and the others have no quorum`);
-    const obstacle =
-      quorum === undefined ? 'no declared member has a quorum' : await removeOne(io, { quorum, surplus, say });
+  for (const untilMs = io.clock.nowMs() + options.timeoutMs; ; peers = await survey(io, options.declared)) {
+    const { done, obstacle, isFinal } = await shrink.round(peers);
+    if (done !== undefined) return options.say(done);
     if (obstacle === undefined) continue;
-    if (io.clock.nowMs() >= untilMs)
-      throw createFailure(`cannot remove ${text}: ${obstacle}. Start all members, including these, and try again`);
+    if (isFinal || io.clock.nowMs() >= untilMs) {
+      if (options.isForced) return options.say(`continuing because of --force: ${obstacle}`);
+      throw createFailure(`${obstacle}. To stop them nevertheless, add --force (in the chart, set forceReplicas)`);
+    }
     await sleep(io.clock, DECLARED_LIMITS.roundMs);
   }
 }
+
+class Shrink {
+  readonly #io: PeerIo;
+  readonly #options: ShrinkOptions;
+  /** The members, as those that stay have last listed them. */
+  #listed: readonly Member[] = [];
+
+  constructor(io: PeerIo, options: ShrinkOptions) {
+    this.#io = io;
+    this.#options = options;
+  }
+
+  async round(kept: readonly Peer[]): Promise<Progress> {
+    const { declared, former = [], isDryRun, skipsStopped, isForced, say } = this.#options;
+    const isKept = (member: Member): boolean =>
+      declared.some(({ name, peerUrls }) => name === member.name || isEntryOf(member, peerUrls));
+    const quorum = await findQuorum(this.#io, kept);
+    const displaced = kept.find(({ standing }) => standing?.displacedId);
+    const advice =
+      displaced === undefined
+        ? 'Start all members, including these, and try again'
+        : `${displaced.name} has stopped for another cluster; see its log`;
+    if (kept.some(knowsMembers))
+      this.#listed = quorum?.members ?? kept.flatMap(({ standing }) => standing?.members ?? []);
+    const surplus = [...new Map(this.#listed.filter((each) => !isKept(each)).map((each) => [each.ID, each])).values()];
+    const listed = surplus.map(asDeclared);
+    const unlisted = including([...declared, ...listed], former).slice(declared.length + listed.length);
+    const strays = (await survey(this.#io, unlisted)).flatMap((peer) => describeStray(peer, { kept, quorum }));
+    const text = surplus.map(formatMember).join(', ');
+    if (strays.length > 0) {
+      const obstacle = `cannot remove the undeclared members: ${strays.join('; ')}. ${quorum === undefined ? advice : 'See their logs'}`;
+      return { obstacle, isFinal: this.#listed.length === 0 || isForced };
+    }
+    if (this.#listed.length === 0) return this.#withoutCluster(kept);
+    if (surplus.length === 0) return { done: 'the cluster has no undeclared member' };
+    if (isDryRun) return { done: `would remove ${text}` };
+    if (quorum === undefined && skipsStopped && (await survey(this.#io, listed)).every(isStopped))
+      return { done: `skipped ${text}: they do not run, and the others have no quorum` };
+    const cause = quorum === undefined ? NO_QUORUM : await removeOne(this.#io, { quorum, surplus, say });
+    if (cause === undefined) return {};
+    const obstacle = `cannot remove ${text}: ${cause}. ${advice}`;
+    return { obstacle, isFinal: isForced && quorum === undefined };
+  }
+
+  /** A member that stays and is silent does not matter if all that leave are known to be stopped. */
+  #withoutCluster(kept: readonly Peer[]): Progress {
+    const details = kept.map(({ name, failure }) => `${name}: ${failure ?? 'it waits to start'}`).join('; ');
+    const cannotAsk = `cannot ask the members (${details})`;
+    if (kept.some(({ silence }) => silence === 'rejected'))
+      return { obstacle: `${cannotAsk}: check the peer certificate`, isFinal: true };
+    const isUnknown = (peer: Peer): boolean =>
+      runs(peer).match({ yes: () => false, no: () => false, unknown: Boolean });
+    if (!kept.some(isUnknown)) return { done: `no declared member runs (${details})` };
+    if (this.#options.former !== undefined) return { done: `${cannotAsk}, but no undeclared member runs` };
+    return { obstacle: `${cannotAsk}: check the network, because they and others may be running`, isFinal: true };
+  }
+}
+
+const NO_QUORUM = 'no declared member has a quorum';
+
+/** Returns why an undeclared member that the remaining ones do not list must not be stopped, if it must not. */
+function describeStray(
+  peer: Peer,
+  { kept, quorum }: { readonly kept: readonly Peer[]; readonly quorum: Quorum | undefined },
+): string | readonly never[] {
+  const { name, sighting } = peer;
+  const own = kept.find(({ url }) => url === quorum?.url)?.sighting;
+  return runs(peer).match<string | readonly never[]>({
+    yes: ({ memberId, leader }) => {
+      if (memberId === 0n || sighting === undefined) return [];
+      if (own === undefined) return `${name} runs, and no member that stays is in a quorum with it`;
+      return leader !== 0n && relate(own, sighting) !== 'same' ? `${name} serves as another cluster` : [];
+    },
+    no: () => [],
+    unknown: (reason) => (quorum === undefined ? `${name} may be running (${reason})` : []),
+  });
+}
+
+const isStopped = (peer: Peer): boolean => runs(peer).match({ yes: () => false, no: () => true, unknown: () => false });
 
 async function surveyUntilRunning(io: PeerIo, { declared, waitMs }: ShrinkOptions): Promise<readonly Peer[]> {
   const peers = await pollUntil(io.clock, { timeoutMs: waitMs, pauseMs: DECLARED_LIMITS.roundMs }, async (isLast) => {
@@ -64,16 +142,6 @@ async function surveyUntilRunning(io: PeerIo, { declared, waitMs }: ShrinkOption
   return peers ?? [];
 }
 
-async function areStopped(io: PeerIo, members: readonly Member[]): Promise<boolean> {
-  return (await surveyMembers(io, members)).every(({ isAbsent }) => isAbsent === true);
-}
-
-const surveyMembers = (io: PeerIo, members: readonly Member[]): Promise<readonly Peer[]> =>
-  survey(
-    io,
-    members.map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs })),
-  );
-
 /** Removes one member, unless the store finds that this would endanger the quorum. Returns the obstacle, if any. */
 async function removeOne(
   io: PeerIo,
@@ -83,7 +151,7 @@ async function removeOne(
     say,
   }: Pick<ShrinkOptions, 'say'> & { readonly quorum: Quorum; readonly surplus: readonly Member[] },
 ): Promise<string | undefined> {
-  const asked = await surveyMembers(io, quorum.members);
+  const asked = await survey(io, quorum.members.map(asDeclared));
   const peerOf = ({ ID }: Member): Peer | undefined => asked.find(({ standing }) => standing?.memberId === ID);
   const leads = (member: Member): boolean => peerOf(member)?.standing?.leader === member.ID;
   // A member that is down raises the quorum without voting, so it goes first.
@@ -109,5 +177,3 @@ const isSame =
     other.ID === ID;
 
 const knowsMembers = ({ standing }: Peer): boolean => standing !== undefined && standing.members.length > 0;
-
-const describe = ({ name, failure }: Peer): string => `${name}: ${failure ?? 'it waits to start'}`;

@@ -11,13 +11,17 @@ import type { OpenMember } from '../member/open.ts';
 import type { Ending } from '../process/shutdown.ts';
 import type { Directory } from './decide.ts';
 import { inspectDirectory, REMOVED } from './directory.ts';
+import { waitWhileDisplaced } from './displaced.ts';
+import { dropDisplacement, keepDisplacement, readDisplacement } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { Preparation, type PreparationOptions, type Prepared } from './preparation.ts';
 import { awaitRecovery, finishRecovery } from './recovery.ts';
+import { awaitRival } from './rivals.ts';
 import { applyRootPassword, becomeVoter } from './settle.ts';
+import { watchRestore } from './unused-restore.ts';
 
 /** One run of the member. */
-export interface Run extends Pick<OpenMember, 'ready' | 'ended' | 'close'> {
+export interface Run extends Pick<OpenMember, 'ready' | 'ended' | 'close' | 'backup'> {
   readonly member: Member;
   /** Opens the client URLs. */
   serve(): Promise<void>;
@@ -50,9 +54,10 @@ export async function superviseMember(given: SupervisorOptions): Promise<Ending 
     given.onWaiting(reason);
     log(reason);
   };
-  const options = { ...given, onWaiting };
+  const options = { ...given, config: { ...given.config, forceNewCluster: false }, onWaiting };
   const { signal } = options;
-  let outcome: Outcome = { type: 'again' };
+  // --force-new-cluster acts once in each process, and overrules an earlier displacement.
+  let outcome: Outcome = { type: given.config.forceNewCluster === true ? 'recover' : 'again' };
   while (outcome.type !== 'exit' && !signal.aborted) {
     if (outcome.type === 'unusable' && outcome.isRemovedWhileRunning === true) await awaitScaleDown(options);
     const prepared: Prepared | undefined = await prepare(outcome, options);
@@ -62,11 +67,18 @@ export async function superviseMember(given: SupervisorOptions): Promise<Ending 
 }
 
 async function prepare(last: Outcome, options: SupervisorOptions): Promise<Prepared | undefined> {
-  const config = withDeclaration(options);
-  if (last.type === 'recover' || config.forceNewCluster === true)
+  const { disk } = options.io;
+  const current = (): MemberConfig => withDeclaration(options);
+  const config = current();
+  if (last.type === 'recover') {
+    await dropDisplacement(disk, config.dataDir);
     return { step: 'start', config: { ...config, forceNewCluster: true } };
-  const directory: Directory = last.type === 'unusable' ? last : await inspectDirectory(options.io.disk, config);
-  return directory.type === 'member' ? { step: 'start', config } : new Preparation(directory, options).run();
+  }
+  const directory: Directory = last.type === 'unusable' ? last : await inspectDirectory(disk, config);
+  if (directory.type !== 'member') return new Preparation(directory, options).run();
+  const displacement = await readDisplacement(disk, config.dataDir);
+  if (displacement !== undefined) await waitWhileDisplaced(displacement, { ...options, current });
+  return { step: 'start', config: current() };
 }
 
 /** Returns the configuration with the declared members, or without if they cannot be read. */
@@ -85,8 +97,15 @@ async function runOnce({ config, step }: Prepared, options: SupervisorOptions): 
   }
   const { member } = run;
   let hasRun = step === 'join';
+  const declaration = (): Declaration | undefined => tryToRead(options);
+  let onCleared = (): void => undefined;
+  const cleared = new Promise<void>((resolve) => {
+    onCleared = resolve;
+  });
+  const displaced = awaitRival(member, { declaration, onCleared, report: throttledLog(options, 'two clusters exist') });
   const settled = Promise.all([
-    serve(run, options),
+    cleared.then(() => serve(run, options)),
+    watchRestore(run, { ...options, declaration, warn: throttledLog(options, 'restore-to has no effect') }),
     run.ready.then(() => {
       hasRun = true;
       return becomeVoter(member, logger);
@@ -97,7 +116,10 @@ async function runOnce({ config, step }: Prepared, options: SupervisorOptions): 
     void untilAborted(signal).then(() => resolve({ type: 'exit', ending: undefined }));
     void run.ended.then((ending) => resolve(afterEnding(ending, { hasRun, isFounded: member.isFounded })));
     settled.catch(reject);
-    const watch = { declaration: () => tryToRead(options), advise: throttledLog(options, 'the quorum is lost') };
+    displaced
+      .then((found) => found && keepDisplacement(io.disk, config.dataDir, found).then(() => resolve({ type: 'again' })))
+      .catch(reject);
+    const watch = { declaration, advise: throttledLog(options, 'the quorum is lost') };
     awaitRecovery(member, watch).then((isAsked) => isAsked && resolve({ type: 'recover' }), reject);
   });
   return outcome.finally(() => run.close());
@@ -161,10 +183,12 @@ function tryToRead({ readDeclaration }: Pick<SupervisorOptions, 'readDeclaration
 
 /** Returns a function that logs a reason if it is new, or was last logged long ago. */
 function throttledLog({ io, logger }: SupervisorOptions, message: string): (reason: string) => void {
-  let last: { readonly reason: string; readonly atMs: number } | undefined;
+  let last: { readonly key: string; readonly atMs: number } | undefined;
   return (reason) => {
-    if (last?.reason === reason && io.clock.nowMs() - last.atMs < DECLARED_LIMITS.repeatMs) return;
-    last = { reason, atMs: io.clock.nowMs() };
+    // The time at which another cluster began varies with the delay of the network.
+    const key = reason.replace(/(?<=was \w+ at )\S+/, '');
+    if (last?.key === key && io.clock.nowMs() - last.atMs < DECLARED_LIMITS.repeatMs) return;
+    last = { key, atMs: io.clock.nowMs() };
     logger.warn({ reason }, message);
   };
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -70,6 +70,43 @@ test('a member that was added by hand starts, and one with a lost log rejoins un
   const [skipped, failed] = await Promise.all([shrink(first, '--skip-stopped'), shrink(first, '--timeout=1s')]);
   assert.deepEqual([skipped.code, failed.code], [0, 1]);
   assert.match(skipped.stdout, /^skipped m[12] .*: they do not run, and the others have no quorum\n$/);
+});
+
+test('a cluster that was founded beside stopped data gives way to it, and keeps its own', async (t) => {
+  const { first, second, third, launch } = await setUp(t);
+  const all = [first, second, third];
+  const from = `--from=${all.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()}`;
+  const original = all.map((member) => launch(member, all, '--declared-members'));
+  await eventually('a write', () => call(second, 'kv/put', { key: btoa('old') }), WAIT);
+  await original[0]?.stop();
+  rmSync(first.dataDir, { recursive: true });
+  const [refused, forced] = await Promise.all([shrink(first, from, '--skip-stopped'), shrink(first, from, '--force')]);
+  assert.deepEqual([refused.code, forced.code], [1, 0]);
+  assert.match(refused.stderr, /m1 runs, and no member that stays is in a quorum with it/);
+  await Promise.all(original.map((member) => member.stop()));
+  assert.equal((await shrink(first, from, '--skip-stopped')).code, 0);
+
+  const founder = launch(first, [first], '--declared-members');
+  await eventually('a write', () => call(first, 'kv/put', { key: btoa('new') }), WAIT);
+  const returned = [second, third].map((member) => launch(member, all, '--declared-members'));
+  const advice = /has older data, so this member serves nothing and keeps its data\. To join that cluster, /;
+  await founder.waitFor(advice, WAIT.timeoutMs);
+  assert.match(await (await fetch(`${first.clientUrl}/readyz`)).text(), advice);
+  assert.ok((await call(third, 'kv/range', { key: btoa('old') })).includes(btoa('old')));
+
+  await Promise.all([founder, ...returned].map((member) => member.stop()));
+  await launch(first, [first], '--declared-members').waitFor(/first declare and start m[12], m[12]\./, WAIT.timeoutMs);
+  const record = readFileSync(join(first.dataDir, 'DISPLACED'));
+  for (const { dataDir } of [second, third]) rmSync(dataDir, { recursive: true });
+  const [joiner] = [second, third].map((member) => launch(member, all, '--declared-members'));
+  const read = await eventually('a read', () => call(first, 'kv/range', { key: btoa('new') }), WAIT);
+  assert.ok(read.includes(btoa('new')), read);
+
+  // Release 0.6.0 leaves the record in place when it joins under a new ID.
+  await joiner?.waitFor(/has caught up, and votes/, WAIT.timeoutMs);
+  await joiner?.stop();
+  writeFileSync(join(second.dataDir, 'DISPLACED'), record);
+  await untilHealthy(second.clientUrl, launch(second, all, '--declared-members'));
 });
 
 test('without --declared-members, the peer port changes no membership', async (t) => {

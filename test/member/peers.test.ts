@@ -184,6 +184,8 @@ test('garbage on the peer port ends its connection and nothing else', { timeout:
     addresses: [],
     protocolRevision: 1,
     incarnation: 0n,
+    lineage: undefined,
+    quorum: undefined,
   };
   const frame = (inner: PeerFrame['frame']): Buffer => Buffer.concat(framed(0, encodePeerFrame({ frame: inner })));
   const prng = new Prng(5);

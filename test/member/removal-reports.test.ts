@@ -64,6 +64,19 @@ describe('a member that forces a new cluster', { concurrency: true, timeout: 90_
     await assertContinue(cluster, ['m4']);
   });
 
+  test('stops a majority that has returned and run before the two meet', async () => {
+    const cluster = await settledCluster(3);
+    const majority = ['m1', 'm2'];
+    for (const name of majority) await cluster.kill(name);
+    await force(cluster, 'm3');
+    await cluster.kill('m3');
+    await cluster.start(...majority);
+    await writeOnEach(cluster, majority);
+    await pause(1500);
+    await cluster.start('m3');
+    for (const name of majority) assert.deepEqual(await cluster.member(name).ended, { type: 'removed' });
+  });
+
   test('stops a majority that returns later, until the operator overrules it', async () => {
     const cluster = await settledCluster(3);
     const majority = ['m1', 'm2'];

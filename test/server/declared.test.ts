@@ -4,10 +4,13 @@ import fc from 'fast-check';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { createMemoryDisk } from '../../io/memory/disk.ts';
 import type { MemberConfig } from '../../member/config.ts';
+import { forkLineage, lineageToWire, UNKNOWN_LINEAGE } from '../../member/lineage/lineage.ts';
+import { type Sighting, sightingOf } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_STANDING, type PeerStanding } from '../../proto/gen/peer.ts';
 import { decide, type Peer, type Situation } from '../../server/declared/decide.ts';
 import { inspectDirectory, prepareToJoin } from '../../server/declared/directory.ts';
+import { describeDisplaced } from '../../server/declared/displacement.ts';
 
 const urlOf = (name: string): string => `http://${name}:2380`;
 const declare = (...names: readonly string[]) => names.map((name) => ({ name, peerUrls: [urlOf(name)] }));
@@ -27,7 +30,7 @@ const peer = (name: string, standing: Partial<PeerStanding>): Peer => ({
 const blank = (name: string, clusterId = 7n): Peer => peer(name, { isBlank: true, clusterId });
 const running = (name: string, standing: Partial<PeerStanding> = {}): Peer =>
   peer(name, { memberId: 2n, clusterId: 7n, ...standing });
-const absent = (name: string): Peer => ({ name, url: urlOf(name), failure: 'refused', isAbsent: true });
+const absent = (name: string): Peer => ({ name, url: urlOf(name), failure: 'refused', silence: 'stopped' });
 
 const CONFIG: MemberConfig = {
   name: 'a',
@@ -124,4 +127,20 @@ test('only the latest data that was set aside stays, even after a join without d
   assert.deepEqual((await disk.list('/data')).toSorted(), ['REJOIN', 'damaged-2']);
   assert.equal(utf8Text(await disk.readFile('/data/damaged-2/backend/rows')), 'second');
   assert.deepEqual(await inspectDirectory(disk, CONFIG), { type: 'member' });
+});
+
+test('the advice to keep waiting data never empties a volume that has it', () => {
+  const members = ['a', 'b', 'c'].map((name, i) => entry(name, { ID: BigInt(i + 1) }));
+  const lineage = lineageToWire(forkLineage(UNKNOWN_LINEAGE, { member: 1n, revision: 5, wallMs: 1000 }), 2000);
+  const grown = members.map((member) => (member.name === 'a' ? member : { ...member, ID: member.ID + 10n }));
+  const seen = (name: string, standing: Partial<PeerStanding>): Peer => {
+    const found = running(name, standing);
+    return { ...found, sighting: sightingOf(found.standing as PeerStanding, 2000) };
+  };
+  const [own, mate] = [seen('b', { members }), seen('c', { members, memberId: 0n, displacedId: 3n })];
+  const rival = seen('a', { members: grown, memberId: 1n, lineage });
+  const pair = { own: own.sighting as Sighting, rival: rival.sighting as Sighting };
+  const advice = describeDisplaced(pair, [rival, mate], ['a', 'b', 'c']);
+  assert.match(advice, /no quorum now; see the log of a\. To keep this data instead, start a with empty volumes/);
+  assert.match(advice, /start b with an empty volume, which gives up all writes after revision 5 in the cluster of b/);
 });

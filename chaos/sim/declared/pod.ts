@@ -31,7 +31,8 @@ const PLAIN_PASSWORDS: Passwords = {
 
 /** What a chart gives to all its Pods. */
 export interface PodTemplate {
-  readonly rootPassword: string | undefined;
+  readonly rootPassword?: string | undefined;
+  readonly hasArchive: boolean;
   /** Returns the current content of the ConfigMap. */
   readonly declaration: () => Declaration;
 }
@@ -45,10 +46,16 @@ export class Pod implements InitialMember {
   serving: (OpenMember & { readonly member: Member; readonly process: Process }) | undefined;
   /** The last reason to wait. */
   reason = '';
+  /** Whether no node can run it. */
+  isPending = false;
+  volumesLost = 0;
+  /** What the running member has last logged about its lost quorum. */
+  #outage = '';
   readonly #site: Site;
   readonly #template: PodTemplate;
   #container: { readonly process: Process; readonly stopping: Cancellation } | undefined;
   #isWanted = false;
+  #isForced = false;
   /** The declaration as its kubelet has last written it. */
   #mounted: Declaration;
 
@@ -63,6 +70,33 @@ export class Pod implements InitialMember {
 
   get exists(): boolean {
     return this.#isWanted;
+  }
+
+  /** What its log says about why it is not ready. */
+  get advice(): string {
+    if (this.#container === undefined || this.serving?.hasLeader()) return '';
+    return this.serving === undefined ? this.reason : this.#outage;
+  }
+
+  /** Stops the container, and keeps the Pod from starting. */
+  async unschedule(): Promise<void> {
+    const existed = this.#isWanted;
+    this.isPending = true;
+    await this.delete();
+    if (existed) this.create();
+  }
+
+  /** Restarts the container with `--force-new-cluster`, which only that start gets. */
+  async restartForced(): Promise<void> {
+    await this.delete();
+    this.#isForced = true;
+    this.create();
+  }
+
+  schedule(): void {
+    this.isPending = false;
+    this.syncDeclaration();
+    this.#startContainer();
   }
 
   create(): void {
@@ -93,13 +127,14 @@ export class Pod implements InitialMember {
   /** Deletes the Pod and its volume. */
   async destroy(): Promise<void> {
     this.#isWanted = false;
+    this.volumesLost++;
     this.cutPower();
     this.volume.disk.heal();
     await this.volume.removeTree(DATA_DIR);
   }
 
   #startContainer(): void {
-    if (!this.#isWanted || this.#container !== undefined) return;
+    if (!this.#isWanted || this.isPending || this.#container !== undefined) return;
     const site = this.#site;
     const container = { process: new Process(site.clock), stopping: new Cancellation() };
     const { process } = container;
@@ -125,9 +160,15 @@ export class Pod implements InitialMember {
   async #run(placed: Placed, signal: Cancellation): Promise<string | undefined> {
     const host = createHost(placed);
     const io = { ...(await host.openStorage()), passwords: PLAIN_PASSWORDS };
-    const logger = createSimLogger(placed);
+    const plain = createSimLogger(placed);
+    const warn = (fields: unknown, message?: string): void => {
+      if (message === 'the quorum is lost') this.#outage = (fields as { readonly reason: string }).reason;
+      plain.warn(fields as object, message);
+    };
+    const logger = { ...plain, warn };
     const options = this.#options(host);
     const open = async (config: MemberConfig): Promise<Run> => {
+      this.#outage = '';
       const opened = await openMember({ ...options, config }, { io, logger, registry: new Registry(), host });
       return {
         ...opened,
@@ -166,8 +207,14 @@ export class Pod implements InitialMember {
       'heartbeat-interval': '200',
     };
     const options = memberOptions(Settings.of('member', flags).on(files));
-    const limits = { ...options.config.limits, ...SIM_MEMBER_LIMITS };
-    const config = { ...options.config, listenPeerAddresses: [`${this.name}:2380`], limits };
-    return { ...options, config, backup: ARCHIVE };
+    const limits = { ...options.config.limits, ...SIM_MEMBER_LIMITS, walAllocateStepBytes: 16 * 1024 };
+    const config = {
+      ...options.config,
+      listenPeerAddresses: [`${this.name}:2380`],
+      limits,
+      forceNewCluster: this.#isForced,
+    };
+    this.#isForced = false;
+    return { ...options, config, backup: this.#template.hasArchive ? ARCHIVE : undefined };
   }
 }

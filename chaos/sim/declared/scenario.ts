@@ -8,6 +8,7 @@ import type { Pod } from './pod.ts';
 import { Release } from './release.ts';
 import { Writes } from './writes.ts';
 
+const CHART = { pods: 5, hasArchive: true, syncMs: 20_000 };
 const STEPS_PER_RUN = 6;
 /** Longer than the time for which a removed member stays out. */
 const SETTLE_MS = 420_000;
@@ -65,7 +66,7 @@ class Scenario {
   constructor(site: Site) {
     this.#site = site;
     this.#hasPassword = site.prng.chance(0.5);
-    this.#release = new Release(site, this.#hasPassword ? 'secret' : undefined);
+    this.#release = new Release(site, { ...CHART, rootPassword: this.#hasPassword ? 'secret' : undefined });
     this.#writes = new Writes(site);
   }
 
@@ -138,7 +139,7 @@ class Scenario {
     const first = prng.between(0, declared.length - 1);
     const lost = [...declared, ...declared].slice(first, first + Math.floor((declared.length - 1) / 2));
     for (let count = prng.between(1, 2); count > 0; count--) {
-      await this.#replaceVolumes(lost);
+      await this.#release.replaceVolumes(lost);
       await this.#sleep(3000 * prng.unit());
     }
   }
@@ -154,10 +155,10 @@ class Scenario {
     await this.#await('the archive has not caught up', () => declared.some(hasArchived(point)) || undefined);
     const majority = declared.slice(0, Math.floor(declared.length / 2) + 1);
     if (majority.length < declared.length) {
-      await this.#replaceVolumes(majority);
+      await this.#release.replaceVolumes(majority);
       await this.#expectWaiting(majority, /has no quorum without this member/);
     }
-    await this.#replaceVolumes(pods);
+    await this.#release.replaceVolumes(pods);
     await this.#expectWaiting(declared, this.#restore === undefined ? /the archive has data/ : /was done before/);
     this.#writes.forgetAfter(point);
     const isLatest = this.#restore === undefined && prng.chance(0.5);
@@ -174,17 +175,11 @@ class Scenario {
     if (declared.length === 1) return;
     const survivor = this.#site.prng.pick(declared);
     const lost = declared.filter((pod) => pod !== survivor);
-    await this.#replaceVolumes(lost);
+    await this.#release.replaceVolumes(lost);
     await this.#expectWaiting(lost, /has no quorum without this member/);
     const recoverAt = await this.#await('the survivor does not run', () => survivor.serving?.member.machine.revision);
     this.#writes.forgetAfter(recoverAt);
     await this.#release.upgrade(declared.length, { recoverAt });
-  }
-
-  async #replaceVolumes(pods: readonly Pod[]): Promise<void> {
-    const existing = pods.filter(({ exists }) => exists);
-    await Promise.all(pods.map((pod) => pod.destroy()));
-    for (const pod of existing) pod.create();
   }
 
   async #expectWaiting(pods: readonly Pod[], reason: RegExp): Promise<void> {

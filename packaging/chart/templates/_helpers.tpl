@@ -14,10 +14,15 @@
 
 {{/* NAME=PEER_URL,... of all replicas. */}}
 {{- define "keelson.members" -}}
+{{- include "keelson.firstMembers" (dict "root" . "count" .Values.replicas) }}
+{{- end }}
+
+{{/* The same for the first "count" Pods, given the root context as "root". */}}
+{{- define "keelson.firstMembers" -}}
 {{- $members := list }}
-{{- range until (int .Values.replicas) }}
-  {{- $pod := printf "%s-%d" (include "keelson.name" $) . }}
-  {{- $members = append $members (printf "%s=https://%s.%s:2380" $pod $pod (include "keelson.domain" $)) }}
+{{- range until (int .count) }}
+  {{- $pod := printf "%s-%d" (include "keelson.name" $.root) . }}
+  {{- $members = append $members (printf "%s=https://%s.%s:2380" $pod $pod (include "keelson.domain" $.root)) }}
 {{- end }}
 {{- join "," $members }}
 {{- end }}

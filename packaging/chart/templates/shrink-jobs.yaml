@@ -1,11 +1,18 @@
 {{- /*
-Only these Jobs remove members. The first does so before their Pods stop. The second is for members that were not
-running then, as after replicas=0 or an uninstall.
+Only these Jobs remove members. The first two do so before their Pods stop. The last is for members that were not
+running then, as after replicas=0 or an uninstall. "pods" is the number of Pods that may exist. A rollback runs the Job
+that was rendered earlier, and Argo CD cannot look anything up, so both ask as many as the schema allows.
 */}}
-{{- $before := dict "hooks" "pre-upgrade,pre-rollback" "flag" "--skip-stopped" }}
-{{- $after := dict "hooks" "post-install,post-upgrade,post-rollback" "flag" "--wait=2m" }}
+{{- $most := 9 }}
+{{- $existing := $most }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) }}
+  {{- $existing = max .spec.replicas (dig "status" "replicas" 0 .) $.Values.replicas }}
+{{- end }}
+{{- $upgrade := dict "hooks" "pre-upgrade" "flag" "--skip-stopped" "pods" $existing }}
+{{- $rollback := dict "hooks" "pre-rollback" "flag" "--skip-stopped" "pods" $most }}
+{{- $after := dict "hooks" "post-install,post-upgrade,post-rollback" "flag" "--wait=2m" "pods" .Values.replicas }}
 {{- if .Values.replicas }}
-{{- range $suffix, $job := dict "pre-shrink" $before "post-shrink" $after }}
+{{- range $suffix, $job := dict "pre-shrink" $upgrade "pre-rollback" $rollback "post-shrink" $after }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -36,7 +43,11 @@ spec:
           command: [keelson, cluster, shrink]
           args:
             - --to={{ include "keelson.members" $ }}
+            - --from={{ include "keelson.firstMembers" (dict "root" $ "count" $job.pods) }}
             - {{ $job.flag }}
+            {{- if and (ne $suffix "pre-rollback") (eq (int $.Values.forceReplicas) (int $.Values.replicas)) }}
+            - --force
+            {{- end }}
             - --cacert=/etc/keelson/peer/ca.crt
             - --cert=/etc/keelson/peer/tls.crt
             - --key=/etc/keelson/peer/tls.key

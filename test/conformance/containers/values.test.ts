@@ -76,7 +76,28 @@ test('neither replicas nor a restore changes the Pods, and 0 replicas have no Jo
   const backup = 'backup: {url: "s3://a"}';
   const [three, none] = await Promise.all([render(backup), render(`{${backup}, replicas: 0, restore: {to: latest}}`)]);
   assert.deepEqual(none('StatefulSet')[0].spec.template, three('StatefulSet')[0].spec.template);
-  assert.deepEqual([three('Job').length, none('Job').length], [2, 0]);
+  assert.deepEqual([three('Job').length, none('Job').length], [3, 0]);
+});
+
+test('the Jobs ask every Pod that may exist, and an override permits only its own number of replicas', async () => {
+  const jobsOf = async (values: string): Promise<Record<string, unknown>> =>
+    Object.fromEntries(
+      (await render(values))('Job').map(({ metadata, spec }) => {
+        const { args }: { args: readonly string[] } = spec.template.spec.containers[0];
+        const asked = args.find((arg) => arg.startsWith('--from='))?.split(',').length;
+        return [metadata.name.replace('a-keelson-', ''), [asked, args.includes('--force')]];
+      }),
+    );
+  assert.deepEqual(await jobsOf('{replicas: 1, forceReplicas: 2}'), {
+    'pre-shrink': [9, false],
+    'pre-rollback': [9, false],
+    'post-shrink': [1, false],
+  });
+  assert.deepEqual(await jobsOf('{replicas: 2, forceReplicas: 2}'), {
+    'pre-shrink': [9, true],
+    'pre-rollback': [9, false],
+    'post-shrink': [2, true],
+  });
 });
 
 test("the Services, the budget and the PodMonitor select the members' Pods, and not the Jobs'", async () => {
@@ -88,7 +109,7 @@ test("the Services, the budget and the PodMonitor select the members' Pods, and 
     const { labels } = spec.template.metadata;
     return selectors.filter((selector) => selector.every(([key, value]) => labels[key] === value)).length;
   });
-  assert.deepEqual(matches, [4, 0, 0]);
+  assert.deepEqual(matches, [4, 0, 0, 0]);
 });
 
 test('generated Secrets cannot be replaced by a later rendering, and outlive the release', async () => {

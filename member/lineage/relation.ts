@@ -1,0 +1,66 @@
+/** Compares the clusters of two members. It has no I/O; docs/reference/declared-members.md has the same rules. */
+
+import type { PeerStanding } from '../../proto/gen/peer.ts';
+import { MEMBER_LIMITS } from '../limits.ts';
+import { hasLaterFork, type Lineage, lineageFromWire } from './lineage.ts';
+
+/** A member with data, as it was seen at a time of this machine's wall clock. */
+export interface Sighting {
+  readonly standing: PeerStanding;
+  readonly lineage: Lineage;
+  readonly wallMs: number;
+}
+
+/** Returns undefined for a process that is blank, has unusable data, or has not received its cluster's state yet. */
+export function sightingOf(standing: PeerStanding, wallMs: number): Sighting | undefined {
+  if (standing.isBlank || memberIdOf(standing) === 0n || standing.members.length === 0) return undefined;
+  return { standing, lineage: lineageFromWire(standing.lineage, wallMs), wallMs };
+}
+
+/**
+ * What another member's cluster is to this one. A successor was forced or restored later. `older` and `newer` are
+ * clusters without common data, the later of which was founded empty.
+ */
+export type Relation = 'same' | 'successor' | 'predecessor' | 'older' | 'newer';
+
+/** Returns the relation of `other` to `own`. Both members get mirrored results. */
+export function relate(own: Sighting, other: Sighting): Relation {
+  const [ours, theirs] = [own.lineage, other.lineage];
+  const isLater = (time: 'originMs' | 'beganMs'): boolean =>
+    Math.abs(theirs[time] - ours[time]) < MEMBER_LIMITS.sameTimeMs
+      ? generationOf(other) > generationOf(own)
+      : theirs[time] > ours[time];
+  if (hasSameOrigin(own.standing, other.standing)) {
+    // A forced cluster has removed all other members, and IDs are never used again.
+    if (ours.forks.at(-1)?.id === theirs.forks.at(-1)?.id || (lists(own, other) && lists(other, own))) return 'same';
+    if (hasLaterFork(theirs, ours)) return 'successor';
+    if (hasLaterFork(ours, theirs)) return 'predecessor';
+  } else if (!(isLater('originMs') ? theirs : ours).isRestored) return isLater('originMs') ? 'newer' : 'older';
+  return isLater('beganMs') ? 'successor' : 'predecessor';
+}
+
+/** Returns the ID of a member's cluster. Unlike the cluster ID, it changes with each founding and each fork. */
+export const generationOf = ({ standing, lineage }: Sighting): bigint => lineage.forks.at(-1)?.id ?? originOf(standing);
+
+/** Returns the last revision that two clusters have in common, or undefined if they have no common origin. */
+export function commonRevision(a: Sighting, b: Sighting): number | undefined {
+  const firstOwnFork = ({ lineage }: Sighting, other: Sighting): readonly number[] =>
+    lineage.forks.flatMap(({ id, revision }) => (other.lineage.forks.some((fork) => fork.id === id) ? [] : revision));
+  const revisions = [...firstOwnFork(a, b), ...firstOwnFork(b, a)];
+  return hasSameOrigin(a.standing, b.standing) && revisions.length > 0 ? Math.min(...revisions) : undefined;
+}
+
+const memberIdOf = ({ memberId, displacedId }: PeerStanding): bigint => memberId || displacedId;
+
+const lists = ({ standing }: Sighting, other: Sighting): boolean =>
+  standing.members.some(({ ID }) => ID === memberIdOf(other.standing));
+
+const originOf = ({ clusterId, founders }: PeerStanding): bigint =>
+  founders.reduce((id, { directory }) => id ^ directory, clusterId);
+
+/** A member that has joined with a release before founding records knows no founders, but is not one of them either. */
+function hasSameOrigin(a: PeerStanding, b: PeerStanding): boolean {
+  const hasJoined = (joiner: PeerStanding, { founders }: PeerStanding): boolean =>
+    joiner.founders.length === 0 && founders.every(({ member }) => member !== memberIdOf(joiner));
+  return a.clusterId === b.clusterId && (originOf(a) === originOf(b) || hasJoined(a, b) || hasJoined(b, a));
+}

@@ -1,0 +1,76 @@
+import { sleep } from '../../io/timers.ts';
+import type { MemberConfig } from '../../member/config.ts';
+import { lineageToWire } from '../../member/lineage/lineage.ts';
+import type { Sighting } from '../../member/lineage/relation.ts';
+import { lockDirectories } from '../../member/start/data-directory.ts';
+import type { PeerStanding } from '../../proto/gen/peer.ts';
+import { readIdentity } from './directory.ts';
+import {
+  type Displacement,
+  describeDisplaced,
+  dropDisplacement,
+  findPrevailing,
+  keepDisplacement,
+} from './displacement.ts';
+import { DECLARED_LIMITS } from './limits.ts';
+import { listenWhileWaiting } from './listener.ts';
+import { asDeclared, including, survey } from './peers.ts';
+import type { PreparationOptions } from './preparation.ts';
+
+interface DisplacedOptions extends Pick<PreparationOptions, 'io' | 'signal' | 'logger' | 'onWaiting'> {
+  /** Returns the configuration with the current declaration. */
+  readonly current: () => MemberConfig;
+}
+
+/** Keeps a member down until the other cluster no longer prevails, or the signal aborts. Errors: DiskError, NetworkError. */
+export async function waitWhileDisplaced(found: Displacement, options: DisplacedOptions): Promise<void> {
+  const { io, signal, logger, onWaiting, current } = options;
+  const config = current();
+  const { own } = found;
+  const lock = await lockDirectories(io.disk, config);
+  let closeListener: (() => Promise<void>) | undefined;
+  try {
+    // Release 0.6.0 leaves the record in place when it joins under a new ID.
+    const identity = await readIdentity(io.disk, config).catch(() => undefined);
+    if (identity !== undefined && identity.memberId !== own.standing.memberId)
+      return await dropDisplacement(io.disk, config.dataDir);
+    closeListener = await listenWhileWaiting(config, io, () => standingOf(own, io.clock.wallMs()));
+    for (let { rival } = found; !signal.aborted; await sleep(io.clock, DECLARED_LIMITS.rivalsMs, signal)) {
+      const { initialCluster } = current();
+      const listed = [...rival.standing.members, ...own.standing.members].map(asDeclared);
+      const others = including(initialCluster, listed).filter(
+        ({ peerUrls }) => !peerUrls.some((url) => config.advertisePeerUrls.includes(url)),
+      );
+      const peers = await survey(io, others);
+      const prevailing = findPrevailing({ own, rival }, peers);
+      if (prevailing === undefined) {
+        logger.warn({}, 'the other cluster has gone or given way; starting with the data of this member');
+        return await dropDisplacement(io.disk, config.dataDir);
+      }
+      if (urlsOf(prevailing) !== urlsOf(rival))
+        await keepDisplacement(io.disk, config.dataDir, { own, rival: prevailing });
+      rival = prevailing;
+      onWaiting(
+        describeDisplaced(
+          { own, rival },
+          peers,
+          initialCluster.map(({ name }) => name),
+        ),
+      );
+    }
+  } finally {
+    await closeListener?.();
+    await lock.release();
+  }
+}
+
+const standingOf = ({ standing, lineage }: Sighting, wallMs: number): PeerStanding => ({
+  ...standing,
+  memberId: 0n,
+  displacedId: standing.memberId,
+  leader: 0n,
+  quorum: undefined,
+  lineage: lineageToWire(lineage, wallMs),
+});
+
+const urlsOf = ({ standing }: Sighting): string => standing.members.flatMap(({ peerURLs }) => peerURLs).join();
