@@ -6,6 +6,9 @@ export const READINESS_STREAM = 'application/vnd.keelson.readiness+jsonl';
 /** A server announces each change, and repeats its state at this interval. Balancers of other releases rely on it. */
 export const ANNOUNCE_INTERVAL_MS = 3_000;
 
+/** A header that differs in every run. Its changes alone are not announced. */
+export const AGES_HEADER = 'keelson-ages';
+
 /** The result of one run of the checks. */
 export interface Announcement {
   /** The status of /readyz, the lines of its failed checks, and its headers for balancers. */

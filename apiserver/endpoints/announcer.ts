@@ -1,5 +1,5 @@
 import { Cancellation, type CancelSignal, whenAborted } from '../../base/cancel.ts';
-import { ANNOUNCE_INTERVAL_MS, type Announcement, READINESS_STREAM } from '../../base/readiness-stream.ts';
+import { AGES_HEADER, ANNOUNCE_INTERVAL_MS, type Announcement, READINESS_STREAM } from '../../base/readiness-stream.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { sleep } from '../../io/timers.ts';
@@ -120,7 +120,7 @@ export class Announcer {
     this.#steadySinceMs = isReady && tookMs < ANNOUNCE_LIMITS.promptMs ? (this.#steadySinceMs ?? nowMs) : undefined;
     const announcement = { ...verdict, tookMs, steadyMs: Math.round(nowMs - (this.#steadySinceMs ?? nowMs)) };
     return {
-      key: JSON.stringify(verdict),
+      key: JSON.stringify({ ...verdict, headers: { ...verdict.headers, [AGES_HEADER]: undefined } }),
       repeatMs: isReady ? ANNOUNCE_INTERVAL_MS : ANNOUNCE_LIMITS.failureIntervalMs,
       line: encode(announcement),
       lineWithSlice: encode({ ...announcement, slice: slice.read() }),

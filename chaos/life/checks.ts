@@ -16,6 +16,7 @@ import { PROVIDER_CONFIG } from '../../server/master/state/settings/secret-keys.
 import { type ClusterSettings, textIn } from '../../server/master/state/settings/values.ts';
 import { readPages } from '../../server/master/state/store.ts';
 import type { Informer } from '../kubernetes/informer.ts';
+import { checkServes } from './balancers.ts';
 import { cacheOf, checkRejected, SECRETS_PATH } from './clients.ts';
 import { providersOf } from './encryption.ts';
 import { apiUrlOf, type Box } from './lab.ts';
@@ -45,6 +46,7 @@ export async function checkHealthy(life: Life, informers: readonly Informer[]): 
     return faults.length === 0;
   });
   for (const fault of faults) life.lab.fail(`the status is clean, but ${fault}`);
+  if (life.balancer) await checkServes(life, life.balancer, { boxes, phase: 'although the status is clean' });
   await checkVolumes(life, life.prng.pick(boxes));
   await checkArchive(life);
 }

@@ -112,7 +112,10 @@ export async function recover(life: Life, run: Life['run']): Promise<boolean> {
   if (rival !== undefined) await life.run(['cluster recover'], { on: rival });
   const first = await run(['cluster recover'], { on: box });
   const isRepeated = first.code === undefined || life.prng.chance(0.2);
-  const { code, message, output } = isRepeated ? await life.run(['cluster recover'], { on: box }) : first;
+  const last = isRepeated ? await life.run(['cluster recover'], { on: box }) : first;
+  // The operator has switched the others off, and the archive may fail or have another key.
+  const isUnchecked = last.message.includes('keelson cluster recover --force');
+  const { code, message, output } = isUnchecked ? await life.run(['cluster recover', '--force'], { on: box }) : last;
   const [earlier, point = 0] = [first.output, output].map((text) =>
     Number(/Point: +revision (\d+)/.exec(text)?.[1] ?? 0),
   );

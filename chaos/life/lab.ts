@@ -45,8 +45,18 @@ export interface Controls {
   setClockSkew(box: Box, skewMs: number): void;
   /** Makes an archive unreachable for good. */
   destroyArchive(url: string): void;
+  /** Delays each of a box's requests to the archives. 0 ends that. */
+  delayArchive(box: Box, delayMs: number): void;
   /** Returns how often a member has opened its client port on a box. */
   memberStarts(box: Box): number;
+  /** Starts `keelson balance` for these servers. */
+  startBalancer(place: Place, servers: readonly Box[]): Balancer;
+}
+
+export interface Balancer {
+  /** Returns the servers that get its clients. */
+  serves(): readonly Box[];
+  stop(): void;
 }
 
 /** A call arrives late if its caller has long given up, and its locks have expired. */

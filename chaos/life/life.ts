@@ -10,7 +10,7 @@ import { adminAccess } from '../../server/master/state/admin-api.ts';
 import { type MasterRecord, readRecord, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
-import { apiUrlOf, type Box, type CommandLine, type Lab, type Result } from './lab.ts';
+import { apiUrlOf, type Balancer, type Box, type CommandLine, type Lab, type Result } from './lab.ts';
 
 /** The JSON of `keelson status`. */
 export type Status = Observation & { readonly problems: readonly Problem[] };
@@ -71,6 +71,8 @@ export class Life {
   hadUninformedMajority = false;
   /** The volumes that the operator has retained, each with a revision at which it was about to be destroyed. */
   readonly rescued: { readonly name: string; readonly revision: number; readonly epoch: number }[] = [];
+  /** A node's balancer, if the lab has one. */
+  balancer: Balancer | undefined;
   #names = 0;
 
   constructor(lab: Lab, prng: Prng) {

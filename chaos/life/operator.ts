@@ -3,6 +3,7 @@
 import type { OperatorAction } from '../../config/error-class.ts';
 import { sleep } from '../../io/timers.ts';
 import { STATUS_LIMITS } from '../../server/master/status/limits.ts';
+import { restartBalancer } from './balancers.ts';
 import { recover, restore } from './disasters.ts';
 import { setFull } from './faults.ts';
 import { giveUp, giveUpAtRestore } from './kms.ts';
@@ -68,8 +69,10 @@ export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
   }),
   'stop-other-generation': {
     words: /stop all masters of the other/,
-    perform: ({ lab }) =>
-      Promise.all(lab.boxes.filter(({ history }) => history.isReplaced).map((box) => box.powerOff())),
+    perform: async (life, _, advice) => {
+      await Promise.all(life.lab.boxes.filter(({ history }) => history.isReplaced).map((box) => box.powerOff()));
+      if (advice.includes('restart each balancer')) restartBalancer(life);
+    },
   },
   'remove-timeline': printed('backup remove'),
   'forget-archive': printed('backup forget', async (life, _, line) => {

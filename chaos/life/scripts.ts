@@ -1,6 +1,7 @@
 import { interruptedJoins } from './interrupted-joins.ts';
 import { joinsInRotation, powerCutsInRotation } from './interrupted-rotations.ts';
 import type { Script } from './life.ts';
+import { mistakenRecoveries } from './mistaken-recoveries.ts';
 import { recoveryPairs } from './recovery-pairs.ts';
 import { reinstalledMasters } from './reinstalled-masters.ts';
 
@@ -11,6 +12,7 @@ export const SCRIPTS = {
   'joins-in-rotation': joinsInRotation,
   'power-cuts-in-rotation': powerCutsInRotation,
   'reinstalled-masters': reinstalledMasters,
+  'mistaken-recoveries': mistakenRecoveries,
 } satisfies Record<string, Script>;
 
 export type ScriptName = keyof typeof SCRIPTS;

@@ -3,6 +3,7 @@
 import { Prng } from '../../base/prng.ts';
 import { sleep } from '../../io/timers.ts';
 import { withTimeout } from '../../server/host/wait.ts';
+import { restartBalancer } from './balancers.ts';
 import { checkHealthy } from './checks.ts';
 import { startClients } from './clients.ts';
 import { awaitArchive } from './disasters.ts';
@@ -44,6 +45,7 @@ export async function playLife(
   const stopping = new AbortController();
   await found(life, sizeOf(seed));
   await markData(life);
+  restartBalancer(life);
   const informers = startClients(life, stopping.signal);
   const running: Promise<unknown>[] = [];
   const recuperate = async (): Promise<void> => {
@@ -90,6 +92,7 @@ export async function playLife(
     if (running.length > 0 || names.length === 0) await recuperate();
   } finally {
     stopping.abort();
+    life.balancer?.stop();
   }
 }
 

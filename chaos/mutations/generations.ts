@@ -7,9 +7,9 @@ export const GENERATION_MUTATIONS: readonly Mutation[] = [
   plant('trial-stops-original', {
     story: 'a cluster fences itself for a restore that began while it ran',
     procedures: ['trial-restore'],
-    file: 'server/master/generation/guard.js',
-    find: 'beganMs >= period.sinceMs',
-    replace: 'false',
+    file: 'base/quorum-period.js',
+    find: 'beganMs < period.sinceMs',
+    replace: 'true',
   }),
   plant('start-ignores-archive', {
     story: 'an old master serves although the archive names its successor',

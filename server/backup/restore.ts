@@ -27,8 +27,8 @@ import { restoreConfig } from '../archive/snapshot-restore.ts';
 import { checkCertificates, layoutOf, writeCertificates } from '../archiver/certificates.ts';
 import type { Host } from '../host/host.ts';
 import { describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
+import { findRunningElsewhere } from '../master/recovery/archive-checks.ts';
 import { describePlan, type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
-import { findRunningElsewhere } from '../master/recovery/gather.ts';
 import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
@@ -146,7 +146,12 @@ async function checkSource(
   const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
   const watch = { clock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
   const found = Promise.all([findRunningSource(archive, watch), findRunningElsewhere(archive, watch, host)]);
-  const [running, elsewhere] = await whileWaiting('Checking that the source has stopped', found, host);
+  const [running, moved] = await whileWaiting('Checking that the source has stopped', found, host);
+  const elsewhere = moved.match({
+    yes: (name) => name,
+    no: () => undefined,
+    unknown: (reason) => void warn(`cannot check that the source has stopped: ${reason}`),
+  });
   if (running === undefined && elsewhere === undefined) return;
   const fact = `the cluster that writes ${elsewhere ?? `timeline ${running}`} is still running`;
   if (startsMaster)

@@ -1,6 +1,7 @@
 import type { Announcement } from '../../base/readiness-stream.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { FIRST } from '../master/state/generation/generation.ts';
+import { GenerationChoice, type Witness } from './generations.ts';
 import { parseGeneration, READINESS_HEADERS } from './headers.ts';
 import { type CheckResult, type HealthCall, HealthLink, type HealthResponse } from './health-link.ts';
 import { BALANCE_LIMITS } from './limits.ts';
@@ -25,6 +26,9 @@ interface CheckState {
   member?: string;
   /** The members that it reports as silent. */
   reported: readonly string[];
+  checked?: Witness['checked'];
+  /** Whether another generation is chosen. */
+  isPassedOver?: boolean;
   /** Whether the last check returned 200. */
   isConfirmed?: boolean;
   problem: string | undefined;
@@ -35,6 +39,7 @@ export class Readiness {
   readonly #servers: Servers;
   readonly #options: ReadinessOptions;
   readonly #states = new Map<Backend, CheckState>();
+  readonly #choice = new GenerationChoice();
 
   constructor(servers: Servers, options: ReadinessOptions) {
     this.#servers = servers;
@@ -68,7 +73,9 @@ export class Readiness {
 
   #judge(backend: Backend, result: CheckResult): void {
     const state = this.#states.get(backend);
+    if (state !== undefined) state.checked = { atMs: this.#options.clock.nowMs(), responds: result.type === 'answer' };
     if (result.type === 'answer') this.#noteGeneration(backend, result);
+    this.#chooseGeneration();
     if (state === undefined || backend.generation.id !== this.#servers.generation.id) return;
     state.isConfirmed = result.type === 'answer' && result.status === 200;
     const isAnyConfirmed = [...this.#states.values()].some(({ isConfirmed }) => isConfirmed);
@@ -104,13 +111,28 @@ export class Readiness {
       if (isReady && state.reported.includes(id) && !before.includes(id)) link.ask();
   }
 
-  /** Gives up the servers of all generations but the latest. */
   #noteGeneration(source: Backend, { status, headers }: Announcement): void {
     // A server that denies the check sends no headers, and an earlier release sends none at all.
-    source.generation = parseGeneration(headers) ?? (status === 200 ? FIRST : source.generation);
+    const report = parseGeneration(headers) ?? (status === 200 ? FIRST : undefined);
+    if (report === undefined) return;
+    source.generation = { number: report.number, id: report.id };
+    this.#choice.note(report, this.#options.clock.nowMs());
+  }
+
+  /** Gives up the servers of all generations but one. */
+  #chooseGeneration(): void {
+    const witnesses = [...this.#states].map(([{ generation }, { checked }]) => ({ generation, checked }));
+    const before = this.#servers.generation;
+    this.#servers.generation = this.#choice.choose(witnesses, this.#options.clock.nowMs());
     const { id, number } = this.#servers.generation;
     for (const [backend, state] of this.#states) {
-      if (backend.generation.id === id) continue;
+      if (backend.generation.id === id) {
+        // Its last announcement was skipped, and the next may not be due for seconds.
+        if (before.id !== id && !backend.isReady && state.isPassedOver) state.link.ask();
+        state.isPassedOver = false;
+        continue;
+      }
+      state.isPassedOver = true;
       const problem = `it belongs to generation ${backend.generation.number}, and another server to generation ${number}`;
       state.isConfirmed = false;
       this.#setProblem(backend, state, problem);

@@ -16,6 +16,8 @@ export interface Backend {
 
 /** The API servers of a balancer, and the order in which a new connection tries them. */
 export class Servers {
+  /** The only generation that gets clients. `Readiness` chooses it. */
+  generation: GenerationLabel = FIRST;
   #backends: readonly Backend[] = [];
   #turn: number;
 
@@ -27,16 +29,6 @@ export class Servers {
 
   get all(): readonly Backend[] {
     return this.#backends;
-  }
-
-  /** The only generation that gets clients. All balancers with the same servers choose the same. */
-  get generation(): GenerationLabel {
-    const isLater = (a: GenerationLabel, b: GenerationLabel): boolean =>
-      a.number > b.number || (a.number === b.number && a.id > b.id);
-    return this.#backends.reduce<GenerationLabel>(
-      (latest, { generation }) => (isLater(generation, latest) ? generation : latest),
-      FIRST,
-    );
   }
 
   /** Sets the list. Known servers keep their state, and connections to removed ones stay open. */

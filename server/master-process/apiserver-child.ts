@@ -91,7 +91,12 @@ function connect(
   const send = (message: Assignment | MemberState): void => void child.send(message, () => undefined);
   let silent: readonly string[] = [];
   const sendState = (): void =>
-    send({ memberBytes: memory.measure().sizeBytes, silent, encryptionDigest: parent.digestEncryption() });
+    send({
+      memberBytes: memory.measure().sizeBytes,
+      silent,
+      quorum: parent.member.quorum(),
+      encryptionDigest: parent.digestEncryption(),
+    });
   const assign = (assignment: Assignment): void => {
     if (!isCurrent()) return;
     send({ ...assignment, workers });

@@ -1,17 +1,19 @@
 import { Socket } from 'node:net';
 import { join } from 'node:path';
+import { QuorumPeriod, SUCCESSION_LIMITS } from '../../base/quorum-period.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import { readPem } from '../../config/files.ts';
 import { EXIT } from '../../config/usage-error.ts';
 import { checkKeyPair } from '../../pki/pem.ts';
 import { checkReloads } from '../apiserver/encryption.ts';
 import { runApiServer } from '../apiserver/run.ts';
-import { generationHeader } from '../balance/headers.ts';
+import { generationHeaders } from '../balance/headers.ts';
 import type { Components } from '../components.ts';
 import { servingHost } from '../host/serving.ts';
 import type { Assignment } from '../master/run/runtime.ts';
 import { type ServingProcess, serveAssignment } from '../master/run/serve-api.ts';
 import { pathsOf } from '../master/state/directory.ts';
+import { FIRST } from '../master/state/generation/generation.ts';
 import { createLogger, type Logger } from '../process/log.ts';
 import { MemoryMonitor } from '../process/memory-monitor.ts';
 import { FIRST_PIPE } from '../process/part-process.ts';
@@ -36,9 +38,11 @@ async function serve(assignment: Assignment, components: Components): Promise<vo
   const memory = new MemoryMonitor();
   const worker = assignment.worker && new WorkerLink(assignment.worker, memory);
   let encryptionDigest: string | undefined;
+  const period = new QuorumPeriod(SUCCESSION_LIMITS.interruptionMs);
   followMember((state) => {
     [encryptionDigest, memory.memberBytes] = [state.encryptionDigest, state.memberBytes];
     silentMasters.update(state.silent);
+    if (state.quorum !== undefined) period.adopt(state.quorum, performance.now());
   });
   const start: ServingProcess['start'] = (settings, options) => {
     const kubelets = followKubeletCertificate(settings.kubelets, { pki: pathsOf(root).pki, logger });
@@ -48,7 +52,13 @@ async function serve(assignment: Assignment, components: Components): Promise<vo
       memory,
       worker,
       silentServers: silentMasters.servers,
-      readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
+      readinessHeaders: () => ({
+        ...silentMasters.headers,
+        ...generationHeaders(record.lineage?.generation ?? FIRST, {
+          quorum: period.agesAt(performance.now()),
+          wallMs: Date.now(),
+        }),
+      }),
     });
   };
   await serveAssignment(assignment, { host: servingHost, kv, logger, components, report, start, enforcement: worker });

@@ -1,6 +1,7 @@
 /** A child's side of the messages that a master exchanges with its API server. */
 
 import { once } from 'node:events';
+import type { PeriodAges } from '../../base/quorum-period.ts';
 import { VERSION } from '../../base/version.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { Components } from '../components.ts';
@@ -14,6 +15,7 @@ export interface MemberState {
   readonly memberBytes: number;
   /** The members that the master's own reports as silent, in hexadecimal. */
   readonly silent: readonly string[];
+  readonly quorum: PeriodAges | undefined;
   /** The SHA-256 that the file with the keys of the stored objects must have. */
   readonly encryptionDigest: string;
 }

@@ -1,4 +1,5 @@
 import type { Registry } from 'prom-client';
+import type { PeriodAges } from '../../base/quorum-period.ts';
 import type { MemberOptions } from '../../config/member/options.ts';
 import type { TlsChoice } from '../../config/member/tls-options.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
@@ -29,6 +30,8 @@ export interface OpenMember {
   readonly kv: KvClient;
   readonly backup: MemberBackup;
   hasLeader(): boolean;
+  /** Returns for how long the cluster has had a leader, apart from elections; undefined after an interruption. */
+  quorum(): PeriodAges | undefined;
   /** Returns the client URLs of the members that have forced a new cluster. */
   secededUrls(): readonly string[];
   raiseRevision(request: Parameters<typeof raiseRevision>[1]): Promise<void>;
@@ -90,6 +93,7 @@ export async function openMember(
     backup,
     ready,
     hasLeader: () => member.leader !== 0n,
+    quorum: () => member.keeper.quorum,
     secededUrls: () =>
       member.secededPeers.flatMap((peer) => member.machine.members().find(({ ID }) => ID === peer)?.clientURLs ?? []),
     raiseRevision: (request) => raiseRevision(member, request),

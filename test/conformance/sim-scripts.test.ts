@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { JOIN_INTERRUPTIONS } from '../../chaos/life/interrupted-joins.ts';
+import { MISTAKES } from '../../chaos/life/mistaken-recoveries.ts';
 import type { ScriptName } from '../../chaos/life/scripts.ts';
 import { completionOf } from '../../chaos/life/story.ts';
 import { traceHealthyLife } from '../chaos/lives.ts';
@@ -12,6 +13,7 @@ const EXPECTED: Readonly<Record<Exclude<ScriptName, 'recovery-pairs'>, readonly 
   'joins-in-rotation': [1, 2, 3].map((count) => `continues its join after ${count} masters`),
   'power-cuts-in-rotation': ['m1', 'm2', 'm3'].map((name) => `${name} loses power while it switches its keys`),
   'reinstalled-masters': ['m1', 'm2', 'm3'].map((name) => `${name} is reinstalled`),
+  'mistaken-recoveries': Object.keys(MISTAKES),
 };
 
 for (const [script, lines] of Object.entries(EXPECTED))

@@ -13,6 +13,7 @@ import {
   merge,
   overtake,
   reconcile,
+  resumeGeneration,
   supersedes,
 } from '../../server/master/state/generation/generation.ts';
 import { GENERATION_LIMITS } from '../../server/master/state/generation/limits.ts';
@@ -53,6 +54,13 @@ test('masters agree on a bounded record, which always names the first generation
     overtake({ ...FIRST, outlived: ['0', 'f'] }, [latest], 5),
   ];
   assert.deepEqual(merge(a, b), merge(b, a));
+});
+
+test('a resume replaces a generation that began beside its own, and only once', () => {
+  const [kept, other] = [after(FIRST), after(FIRST)];
+  const resumed = resumeGeneration(kept, [FIRST, other], 2);
+  assert.ok(supersedes(resumed, other) && resumed.id === kept.id);
+  assert.deepEqual(resumeGeneration(resumed, [FIRST, other, kept], 3), resumed);
 });
 
 test('malformed generations are ignored', () => {

@@ -7,9 +7,11 @@ import { Prng } from '../../base/prng.ts';
 import { parseAnnouncement } from '../../base/readiness-stream.ts';
 import { SimClock } from '../../chaos/sim/clock.ts';
 import { untilAborted } from '../../io/timers.ts';
+import { generationHeaders } from '../../server/balance/headers.ts';
 import type { HealthCall } from '../../server/balance/health-link.ts';
 import { Readiness } from '../../server/balance/readiness.ts';
 import { type Backend, Servers } from '../../server/balance/servers.ts';
+import { FIRST } from '../../server/master/state/generation/generation.ts';
 
 const READY: Verdict = { status: 200, text: '', headers: {} };
 const NO_STORE: Verdict = { status: 500, text: '[-]etcd failed', headers: {} };
@@ -148,4 +150,62 @@ test('a balancer uses only the latest generation, also while that is down', asyn
     assert.deepEqual([hostsOf(servers.candidates()), hostsOf(withoutClients)], [used, left]);
     assert.ok(withoutClients.every(({ isReady }) => !isReady));
   }
+});
+
+describe('between two generations', () => {
+  const BEGAN_MS = 20_000;
+  const LATER = { ...FIRST, id: 'abc', number: 2, startedMs: BEGAN_MS };
+
+  /** The masters a and b have the quorum that `old` returns. The master c is recovered at `BEGAN_MS`. */
+  function split(old: (nowMs: number) => { readonly sinceMs: number; readonly lastMs?: number } | undefined) {
+    const check = (host: string): Verdict | Promise<Verdict> => {
+      const wallMs = clock.nowMs();
+      const period = host === 'c' ? (wallMs > BEGAN_MS ? { sinceMs: BEGAN_MS } : undefined) : old(wallMs);
+      if (period === undefined) return HANGS;
+      const { sinceMs, lastMs = wallMs } = period as { sinceMs: number; lastMs?: number };
+      const quorum = { ageMs: Math.floor(wallMs - sinceMs), leaderlessMs: Math.floor(wallMs - lastMs) };
+      const headers = generationHeaders(host === 'c' ? LATER : FIRST, { quorum, wallMs });
+      return { ...(lastMs === wallMs ? READY : NO_STORE), headers };
+    };
+    // An announcer would keep waiting for a check that has hung.
+    const { clock, servers, counts } = balance(old(0) && old(45_000) ? 'ab' : '', check);
+    const served = async (untilMs: number): Promise<string> => {
+      const hosts = new Set<string>();
+      while (clock.nowMs() < untilMs) {
+        await clock.run(100);
+        for (const { host, isReady } of servers.candidates()) if (isReady) hosts.add(host);
+      }
+      return [...hosts].sort().join('');
+    };
+    return { served, counts };
+  }
+
+  test('a balancer stays with a majority that ran throughout, also through an election', async () => {
+    const isElecting = (nowMs: number): boolean => nowMs > BEGAN_MS - 1000 && nowMs < BEGAN_MS + 12_000;
+    const { served, counts } = split((nowMs) => ({
+      sinceMs: 0,
+      ...(isElecting(nowMs) && { lastMs: BEGAN_MS - 1000 }),
+    }));
+    assert.equal(await served(BEGAN_MS), 'ab');
+    assert.equal(await served(120_000), 'ab');
+    const { lines } = counts;
+    await served(180_000);
+    assert.ok(counts.lines - lines <= 2 * 21, 'the ages cause no announcements');
+  });
+
+  test('it leaves old masters that returned later, or that have lost their quorum', async () => {
+    const returned = split((nowMs) => (nowMs > 30_000 ? { sinceMs: 30_000 } : undefined));
+    await returned.served(35_000);
+    assert.equal(await returned.served(400_000), 'c');
+    const stopped = split((nowMs) => (nowMs < 40_000 ? { sinceMs: 0 } : undefined));
+    assert.equal(await stopped.served(50_000), 'ab');
+    await stopped.served(60_000);
+    assert.equal(await stopped.served(70_000), 'c');
+  });
+
+  test('one that already serves the later generation stays there', async () => {
+    const { served } = split((nowMs) => (nowMs < 1000 || nowMs > 50_000 ? { sinceMs: 0 } : undefined));
+    await served(40_000);
+    assert.equal(await served(100_000), 'c');
+  });
 });

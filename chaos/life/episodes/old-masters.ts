@@ -2,6 +2,7 @@
 
 import { sleep } from '../../../io/timers.ts';
 import { GENERATION_LIMITS } from '../../../server/master/state/generation/limits.ts';
+import { checkServes, NODE } from '../balancers.ts';
 import { awaitArchive, failToStart, keepUpTo, loseCluster, startSuccessor } from '../disasters.ts';
 import { ARCHIVE, type Box, type Controls } from '../lab.ts';
 import { type Life, runOrFail, succeeds } from '../life.ts';
@@ -68,6 +69,9 @@ export const returnOldMasters: Episode = async (life, controls) => {
   life.hadUninformedMajority ||= 2 * uninformed > originals.length;
   const isLate = !isClone && prng.chance(0.15);
   await (isLate ? sleep(lab.clock, 1.2 * GENERATION_LIMITS.probationMs) : life.pause(40_000));
+  const balancer = controls.startBalancer(NODE, [...old, successor]);
+  await checkServes(life, balancer, { boxes: [successor], phase: 'beside old masters that have returned' });
+  balancer.stop();
   const continuing = isLate ? await findWritable(life, old) : [];
   // Without the archive, only a quorum can receive the successor's notice, so a late minority never gets it.
   const mayWait = hasArchive ? 0 : Math.floor(originals.length / 2);

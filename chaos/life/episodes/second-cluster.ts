@@ -3,8 +3,9 @@
 import { sleep } from '../../../io/timers.ts';
 import { requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
 import { GENERATION_LIMITS } from '../../../server/master/state/generation/limits.ts';
+import { checkServes, forbid, NODE } from '../balancers.ts';
 import { revokeUser } from '../credentials.ts';
-import { ARCHIVE, type Box } from '../lab.ts';
+import { ARCHIVE, type Box, type Controls } from '../lab.ts';
 import { type Life, recordOf, runOrFail } from '../life.ts';
 import {
   awaitWrites,
@@ -24,6 +25,8 @@ export const tryRestore: Episode = async (life, controls) => {
   const assertRan = watchForStops(life, controls);
   const undisturbed = new Set(originals);
   const [trial, skewMs] = [await restoreCopy(life), drawSkewMs(life)];
+  const balancer = controls.startBalancer(NODE, [...originals, trial]);
+  const allow = forbid(life, balancer, trial);
   const startTrial = async (): Promise<void> => {
     await life.pause(40_000);
     controls.setClockSkew(trial, skewMs);
@@ -49,6 +52,8 @@ export const tryRestore: Episode = async (life, controls) => {
   await life.pause(20_000);
   await checkSides(life, { phase: 'beside a trial', running: [originals, [trial]] });
   assertRan([...undisturbed]);
+  allow();
+  balancer.stop();
   await restartBoth(life, originals, trial);
   controls.setClockSkew(trial, 0);
 };
@@ -73,10 +78,18 @@ export const recoverMinority: Episode = async (life, controls) => {
     return checkSides(life, { phase: 'after a rejected recovery', running: [life.masters] });
   }
   if (reachesArchive) await runOrFail(life, box, ['cluster recover', '--force']);
+  const checkBalancers = watchBalancers(life, controls, { majority, box });
   box.start();
   await life.pause(30_000);
   await checkSides(life, { phase: 'beside a recovered minority', running: [majority, [box]] });
   assertRan(majority);
+  await checkBalancers();
+  const { problems = [] } = (await life.status(prng.pick(majority))) ?? {};
+  // Other problems may remain from earlier faults.
+  const ofConflict = problems.filter(
+    ({ master, problem }) => master === box.name || /generation|another cluster/.test(problem),
+  );
+  if (ofConflict.length !== 1) lab.fail(`one conflict has these remedies: ${ofConflict.map(({ remedy }) => remedy)}`);
   for (const { name, paths } of majority)
     if (storeAccess(paths, requireRecord(paths)).endpoints.some((url) => url.includes(box.address)))
       lab.fail(`commands on ${name} may reach the other cluster`);
@@ -85,6 +98,30 @@ export const recoverMinority: Episode = async (life, controls) => {
   box.history.isLeaving = true;
   await runOrFail(life, prng.pick(majority), ['cluster remove', box.name]);
 };
+
+/**
+ * Starts a balancer that is cut off with the recovered master. The returned function checks that only this one serves
+ * that master once the network has returned.
+ */
+function watchBalancers(
+  life: Life,
+  controls: Controls,
+  { majority, box }: { readonly majority: readonly Box[]; readonly box: Box },
+): () => Promise<void> {
+  const [servers, place] = [[box, ...majority], { name: 'a node beside it', address: 'other-node' }];
+  const allow = life.balancer && forbid(life, life.balancer, box);
+  controls.partition([place], majority);
+  const stranded = controls.startBalancer(place, servers);
+  return async () => {
+    const late = controls.startBalancer(NODE, servers);
+    await checkServes(life, late, { boxes: majority, phase: 'after its start beside a recovered minority' });
+    const before = stranded.serves();
+    await sleep(life.lab.clock, GENERATION_LIMITS.interruptionMs);
+    await checkServes(life, stranded, { boxes: before.includes(box) ? [box] : majority, phase: 'after the partition' });
+    allow?.();
+    for (const balancer of [late, stranded]) balancer.stop();
+  };
+}
 
 /** A cluster that has continued beside a successor ignores it from then on. */
 async function restartBoth(life: Life, originals: readonly Box[], successor: Box): Promise<void> {

@@ -15,6 +15,8 @@ import { localClient } from '../../../member/clients/local-client.ts';
 import type { Member } from '../../../member/member.ts';
 import { followEncryption } from '../../../server/apiserver/encryption.ts';
 import { plainOptions } from '../../../server/apiserver/run.ts';
+import { generationHeaders } from '../../../server/balance/headers.ts';
+import type { HealthResponse } from '../../../server/balance/health-link.ts';
 import { Components } from '../../../server/components.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
 import type { SharedEnforcement } from '../../../server/master/revocation/guard.ts';
@@ -22,6 +24,7 @@ import type { ApiServerChild, ApiServerParent, ServerReport } from '../../../ser
 import { type ServingProcess, type StartedServer, serveAssignment } from '../../../server/master/run/serve-api.ts';
 import { ENCRYPTION_FILE } from '../../../server/master/settings/convert.ts';
 import { pathsOf } from '../../../server/master/state/directory.ts';
+import { FIRST } from '../../../server/master/state/generation/generation.ts';
 import { type Authorities, readAuthorities } from '../../../server/master/state/keys/authorities.ts';
 import { type ClientCertificate, describeCertificate } from '../../../server/master/state/revocations.ts';
 import { causeOf } from '../../../server/process/ending.ts';
@@ -127,8 +130,13 @@ export async function runChild(
     await sleep(process.clock, LOAD_MS * site.prng.unit());
     if (observer.isUnusable(Settings.fromJSON(assignment.settings)))
       throw new UsageError('a setting is unusable on this machine');
+    const readiness = (): HealthResponse => {
+      const now = { quorum: parent.member.quorum(), wallMs: host.clock.wallMs() };
+      const headers = generationHeaders(assignment.record.lineage?.generation ?? FIRST, now);
+      return { status: member.leader === 0n ? 500 : 200, text: '', headers };
+    };
     const start: ServingProcess['start'] = async (...args) =>
-      startCore(placed, { host, kv, logger, observer, link }, ...args);
+      startCore(placed, { host, kv, logger, observer, link, readiness }, ...args);
     await serveAssignment(assignment, { host, kv, logger, components, report, start, enforcement: link });
   } catch (error) {
     if (!process.isOver) logger.error({ err: error }, 'the API server cannot start');
@@ -144,7 +152,10 @@ function startCore(
     logger,
     observer,
     link,
-  }: Pick<ServingProcess, 'host' | 'kv' | 'logger'> & Pick<Child, 'observer' | 'link'>,
+    readiness,
+  }: Pick<ServingProcess, 'host' | 'kv' | 'logger'> &
+    Pick<Child, 'observer' | 'link'> &
+    Required<Pick<Listener, 'readiness'>>,
   ...[settings, options]: Parameters<ServingProcess['start']>
 ): StartedServer {
   const { site, process, address } = placed;
@@ -190,6 +201,7 @@ function startCore(
   const unlisten = (link ?? site).listen(`${address}:${settings.port}`, {
     process,
     tls: () => ({ cert: pki('apiserver.crt'), ca }),
+    readiness,
     respond,
   });
   const secrets = encryption === undefined ? identity : readSecretsKeys(placed);

@@ -6,12 +6,15 @@ import { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import type { Prng } from '../../../base/prng.ts';
 import type { ArchiveSettings } from '../../../config/backup-options.ts';
 import type { Clock } from '../../../io/interfaces.ts';
+import { sleep } from '../../../io/timers.ts';
 import { ARCHIVE } from '../../life/lab.ts';
 import { SimStore } from '../archive/store.ts';
 import type { World } from '../world.ts';
 
 export class Buckets {
   readonly faults = { failed: 0, lost: 0, outage: 0 };
+  /** How long the reads of a machine take, by its address. */
+  readonly delays = new Map<string, number>();
   readonly #world: World;
   readonly #prng: Prng;
   readonly #objects = new Map<string, MemoryStore>();
@@ -36,12 +39,16 @@ export class Buckets {
       if (this.#world.network.isOpen(address, ARCHIVE.address) && !this.#destroyed.has(path)) return store;
       throw new ArchiveError('UNAVAILABLE', 'the archive is unreachable');
     };
+    const { delays } = this;
+    const isSlow = (): boolean => (delays.get(address) ?? 0) > 0;
+    const delay = (): Promise<void> => sleep(clock, delays.get(address) ?? 0);
     return {
       put: async (...args) => reach().put(...args),
       async *get(name) {
+        if (isSlow()) await delay();
         yield* reach().get(name);
       },
-      list: async (...args) => reach().list(...args),
+      list: async (...args) => (isSlow() ? delay().then(() => reach().list(...args)) : reach().list(...args)),
       remove: async (name) => reach().remove(name),
       close: () => undefined,
     };

@@ -2,6 +2,7 @@ import type { Controls, Lab } from '../../life/lab.ts';
 import { playLife, sizeOf } from '../../life/story.ts';
 import { SimTransport, type Station } from '../api-servers/transport.ts';
 import type { World } from '../world.ts';
+import { startBalancer } from './balancer.ts';
 import { SimBox } from './box.ts';
 import { Invariants } from './invariants.ts';
 import { Process } from './process.ts';
@@ -116,5 +117,7 @@ const createControls = (site: Site): Controls => ({
     site.note(() => `! ${url} is lost for good`);
     site.buckets.destroy(url);
   },
+  delayArchive: ({ address }, delayMs) => void site.buckets.delays.set(address, delayMs),
   memberStarts: ({ address }) => site.openings.get(`${address}:2379`) ?? 0,
+  startBalancer: ({ address }, servers) => startBalancer(site, address, servers),
 });

@@ -6,6 +6,7 @@ import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { type HttpRequest, type HttpResponse, NoResponse } from '../../../kube-client/connections.ts';
+import type { HealthResponse } from '../../../server/balance/health-link.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
 import { KmsServices } from '../../life/kms-services.ts';
 import type { CallFault } from '../../life/lab.ts';
@@ -21,6 +22,8 @@ export interface Listener {
   readonly tls?: () => TlsSide;
   /** Set on a member's client port. */
   readonly store?: { readonly kv: KvClient; isServing(): boolean };
+  /** Set on an API server's port. Returns its `/readyz`. */
+  readonly readiness?: () => HealthResponse;
   respond(access: Access, request: HttpRequest): Promise<Pick<HttpResponse, 'status' | 'text'>>;
 }
 

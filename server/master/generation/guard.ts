@@ -1,3 +1,4 @@
+import { judgeSuccessor, type PeriodAges, type Succession } from '../../../base/quorum-period.ts';
 import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { pollUntil } from '../../host/wait.ts';
@@ -14,12 +15,14 @@ import { fenceSelf, formerUrlsOf, type GenerationHost, generationOf, keep, type 
 export interface GuardedMember {
   readonly kv: KvClient;
   hasLeader(): boolean;
+  /** Returns the member's own view of the period, which includes what its peers knew. */
+  quorum(): PeriodAges | undefined;
   /** Returns the timeline that the member writes as the leader, or 0. */
   timeline(): number;
 }
 
 /** The time in which a master has had a quorum without an interruption. Times are monotonic. */
-interface QuorumPeriod {
+interface OwnPeriod {
   readonly sinceMs: number;
   /** Whether the cluster was running already, so that only its other masters know since when. */
   readonly isJoined: boolean;
@@ -43,7 +46,7 @@ export class GenerationGuard {
   readonly #threats = new Map<string, Threat>();
   #isFenced = false;
   #end: (error: ExitError) => void = () => undefined;
-  #period: QuorumPeriod | undefined;
+  #period: OwnPeriod | undefined;
   #hasLeader = false;
   #ledMs: number;
   #peers: readonly Peer[];
@@ -141,11 +144,11 @@ export class GenerationGuard {
     const host = this.#host;
     const known = this.#peers.map(({ generation }) => generation).reduce(merge, generationOf(host));
     for (const [id, { generation }] of this.#threats) if (!threatens(generation, known)) this.#threats.delete(id);
-    const withVerdict = (verdict: Verdict): readonly Generation[] =>
+    const withVerdict = (verdict: Succession): readonly Generation[] =>
       [...this.#threats.values()]
-        .filter(({ beganMs }) => decide(beganMs, this.#period, host.clock.nowMs()) === verdict)
+        .filter(({ beganMs }) => this.#judge(beganMs) === verdict)
         .map(({ generation }) => generation);
-    const [successors, rivals] = [withVerdict('fence'), this.#hasLeader ? withVerdict('outlive') : []];
+    const [successors, rivals] = [withVerdict('stop'), this.#hasLeader ? withVerdict('continue') : []];
     if (successors.length > 0) {
       this.#isFenced = true;
       return this.#end(await fenceSelf(host, successors, this.#peers));
@@ -156,6 +159,15 @@ export class GenerationGuard {
         `${describeGeneration(rival)} claims to replace this cluster, which was running and continues; see keelson status`,
       );
     await keep(host, { generation: merge(known, { ...known, outlived: rivals.map(({ id }) => id) }) });
+  }
+
+  #judge(beganMs: number | undefined): Succession {
+    const [own, nowMs] = [this.#period, this.#host.clock.nowMs()];
+    const sinceMs = own && Math.min(own.sinceMs, nowMs - (this.#member.quorum()?.ageMs ?? 0));
+    const period = sinceMs === undefined ? undefined : { sinceMs, lastMs: this.#ledMs };
+    const verdict = judgeSuccessor(beganMs, period, { nowMs, probationMs: GENERATION_LIMITS.probationMs });
+    // Peers of release 0.6.0 do not say since when they have run.
+    return verdict === 'stop' && own?.isJoined === true ? 'wait' : verdict;
   }
 
   /** With a quorum, announces this generation to the former masters. Without one, also asks where the peers belong. */
@@ -207,15 +219,4 @@ export class GenerationGuard {
     if (this.#archivedIds !== undefined) return this.#archivedIds.includes(id) ? undefined : 0;
     return this.#period?.isJoined === true ? undefined : this.#host.clock.wallMs() - startedMs;
   }
-}
-
-type Verdict = 'fence' | 'outlive' | 'wait';
-
-/** A master fences itself only if the successor began before its cluster last resumed, and only soon after that. */
-function decide(beganMs: number | undefined, period: QuorumPeriod | undefined, nowMs: number): Verdict {
-  if (period === undefined) return 'fence';
-  if (nowMs - period.sinceMs >= GENERATION_LIMITS.probationMs) return 'outlive';
-  if (beganMs === undefined) return 'wait';
-  if (beganMs >= period.sinceMs) return 'outlive';
-  return period.isJoined ? 'wait' : 'fence';
 }

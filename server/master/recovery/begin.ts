@@ -1,28 +1,24 @@
 /** Applies a plan to a master's locked directory and its store. */
 
 import { join } from 'node:path';
+import { shellWord } from '../../../base/shell-word.ts';
 import type { Settings } from '../../../config/settings.ts';
-import { createFailure, UsageError } from '../../../config/usage-error.ts';
+import { createFailure, EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
 import { CALL } from '../../host/limits.ts';
 import { writeCopy } from '../settings/local.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { createDamageError, writeChecked } from '../state/checked-files.ts';
-import { hasStore, type MasterMachine, type MasterRecord } from '../state/directory.ts';
+import { hasStore, type MasterMachine } from '../state/directory.ts';
 import type { Lineage } from '../state/generation/generation.ts';
 import { digestOf, REPLACE_PKI, replaceAuthorities } from '../state/keys/authorities.ts';
 import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
+import { assertAlone } from './alone.ts';
 import { commitPlan, nextSettings } from './commit.ts';
 import { describePlan, summarizePlan } from './describe.ts';
-import { type IsolatedMember, withIsolatedMember } from './isolated-member.ts';
+import { type IsolatedMember, type StoppedMaster, withIsolatedMember } from './isolated-member.ts';
 import { findObstacle } from './obstacle.ts';
 import type { GenerationPlan } from './plan.ts';
 import { planForDirectory } from './prepare.ts';
-
-/** A master that serves nothing yet. */
-export interface StoppedMaster {
-  readonly machine: MasterMachine;
-  readonly record: MasterRecord;
-}
 
 /**
  * Begins the generation of a restored directory, or of an interrupted recovery, and returns the master's lineage.
@@ -44,6 +40,10 @@ export async function beginAtStart(
     const { members } = await member.kv.memberList({ linearizable: false }, CALL);
     // A recovery that was interrupted before it removed the others has not happened.
     if (members.length > 1) return { ...lineage, pending: undefined };
+    if (!isRestored) {
+      const refuse = (finding: string): ExitError => createInterruptedError(finding, master);
+      await assertAlone(master, { cluster: member.cluster, isForced: lineage?.pending?.isForced, refuse });
+    }
     const store = await member.view();
     const options = {
       host: machine,
@@ -60,6 +60,14 @@ export async function beginAtStart(
     return applyPlan(plan, { ...master, member });
   });
 }
+
+/** The store has removed the other members already, so it cannot return to their cluster. */
+const createInterruptedError = (finding: string, { machine, record }: StoppedMaster): ExitError =>
+  new ExitError(
+    EXIT.removed,
+    `a recovery of this master was interrupted, and this start does not finish it, because ${finding}. To return to that cluster, run keelson cluster remove ${shellWord(record.name)} there, move the contents of ${machine.root} away and join again. To finish the recovery instead, stop all other masters and start this one again`,
+    { action: 'rejoin' },
+  );
 
 /** Applies a plan to the only member of a cluster, and returns the lineage that the caller must record. */
 export async function applyPlan(

@@ -3,11 +3,10 @@
 import { join } from 'node:path';
 import type { Archive, Timeline } from '../../../backup/archive.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
-import { findRunningSource, type SourceWatch } from '../../../backup/read/source.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import type { Host } from '../../host/host.ts';
 import { using, withTimeout } from '../../host/wait.ts';
-import { type Departure, describeDeparture, findLastDeparture } from '../backup/departure.ts';
+import { type Departure, describeDeparture } from '../backup/departure.ts';
 import { DEPARTURE_LIMITS } from '../backup/limits.ts';
 import { nameArchive, urlIn } from '../backup/naming.ts';
 import { archiveIn, archiveValuesOf } from '../settings/archive.ts';
@@ -140,31 +139,6 @@ async function readArchive(
     const warning = `${what} could not be checked for later writes, revocations, deleted tokens, replaced CAs and settings: ${messageOf(error)}. The masters apply all but the writes when they reach it`;
     return { unchecked: [named], unknown: [`${what} could not be read`], warnings: [warning] };
   }
-}
-
-/** Returns the URL of the archive to which a cluster has moved from `archive`, if it is seen to write there. */
-export async function findRunningElsewhere(
-  archive: Archive,
-  watch: SourceWatch,
-  host: Host,
-): Promise<string | undefined> {
-  try {
-    let left = await findLastDeparture(archive);
-    for (
-      let moves = 0;
-      left?.isAuthentic && urlIn(left.to) !== '' && moves < DEPARTURE_LIMITS.formerArchives;
-      moves++
-    ) {
-      const { to } = left;
-      left = await useArchive(to, findLastDeparture, { host });
-      if (left !== undefined) continue;
-      const options = { host, timeoutMs: watch.quietMs + RECOVERY_LIMITS.contactMs };
-      if (await useArchive(to, (next) => findRunningSource(next, watch), options)) return nameArchive(to);
-    }
-  } catch {
-    // The plan reports an archive that cannot be read.
-  }
-  return undefined;
 }
 
 /** The URLs of the archives that are in use. A call to a hung mount cannot be canceled, and occupies a thread. */

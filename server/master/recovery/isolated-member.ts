@@ -30,9 +30,13 @@ export interface IsolatedMember extends WritableStore {
   cluster(): Promise<string>;
 }
 
-interface Directory {
+/** A master that serves nothing yet. */
+export interface StoppedMaster {
   readonly machine: MasterMachine;
   readonly record: MasterRecord;
+}
+
+interface Directory extends StoppedMaster {
   /** Removes all other members. */
   readonly forceNewCluster?: boolean;
 }

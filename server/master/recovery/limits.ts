@@ -3,6 +3,9 @@ export const RECOVERY_LIMITS = {
   /** How long it waits for an archive's first response, and for all evidence. The masters check the archive later. */
   contactMs: 5_000,
   evidenceMs: 60_000,
+  /** How long a check for a running cluster waits for an archive's first response, and for its end after that. */
+  responseMs: 30_000,
+  checkMs: 10 * 60_000,
   /** How often the masters try such an archive, how long each attempt may take, and when they give up. */
   catchUpMs: 5_000,
   catchUpEvidenceMs: 3_600_000,

@@ -10,6 +10,7 @@ import {
   type Lineage,
   reconcile,
   resumeGeneration,
+  rivals,
   supersedes,
 } from '../state/generation/generation.ts';
 import { GENERATION } from '../state/generation/records.ts';
@@ -62,7 +63,7 @@ export interface PlanInputs {
 /** How a generation begins. It contains secrets. */
 export interface GenerationPlan extends PlanInputs {
   readonly generation: Generation & { readonly firstRevision: number };
-  /** The generations that had replaced the point's, even if it has continued beside them. */
+  /** The generations that had replaced the point's, even if it has continued beside them; for a resume, all rivals. */
   readonly successors: readonly Generation[];
   readonly keys: FoundKeys;
   /** The shared files that do not belong to the point. */
@@ -144,6 +145,7 @@ function nextGeneration(
   );
   const timelines = evidence.histories.filter(({ timeline }) => timeline !== undefined);
   const parent = timelines.findLast(({ fromRevision }) => fromRevision <= point.revision) ?? timelines[0];
+  const isReplaced = source.kind === 'resume' ? rivals : supersedes;
   const generation = {
     ...(source.kind === 'resume'
       ? resumeGeneration(own, known, io.nowMs)
@@ -153,7 +155,7 @@ function nextGeneration(
     parentTimeline: parent?.timeline?.id ?? provenTimeline(point.records),
     relatedTimelines: relatedTimelinesOf(evidence),
   };
-  return { generation, successors: known.filter((other) => supersedes(other, own)) };
+  return { generation, successors: known.filter((other) => isReplaced(other, own)) };
 }
 
 /** Returns the histories with writes that the point lacks. A resumed master gets its own generation's from its peers. */

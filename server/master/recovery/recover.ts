@@ -7,11 +7,11 @@ import { hasStore, type MasterMachine, requireRecord, whileStopped, writeRecord 
 import { finishReplacing } from '../state/keys/authorities.ts';
 import { masterLeaves } from '../state/keys/credentials.ts';
 import { ensureLeaves } from '../state/keys/leaves.ts';
-import { assertNoneResponds, assertNoneWrites } from './alone.ts';
-import { applyPlan, type StoppedMaster } from './begin.ts';
+import { assertAlone } from './alone.ts';
+import { applyPlan } from './begin.ts';
 import { type Outcome, summarizePlan } from './describe.ts';
 import { useArchive } from './gather.ts';
-import { copyStore, withIsolatedMember } from './isolated-member.ts';
+import { copyStore, type StoppedMaster, withIsolatedMember } from './isolated-member.ts';
 import type { GenerationPlan } from './plan.ts';
 import { planForDirectory } from './prepare.ts';
 
@@ -28,7 +28,7 @@ interface RecoverOptions {
  * cluster writes to its archive.
  */
 export async function recoverMaster(machine: MasterMachine, options: RecoverOptions): Promise<Outcome> {
-  const { isDryRun, isForced } = options;
+  const { isDryRun } = options;
   const record = requireRecord(machine);
   if (record.state === 'joining' || !hasStore(machine))
     throw new UsageError(
@@ -46,12 +46,11 @@ export async function recoverMaster(machine: MasterMachine, options: RecoverOpti
       await finishReplacing(machine);
       await ensureLeaves(masterLeaves(machine, { apiHosts: [], storeHosts }), machine);
     }
-    await assertNoneResponds({ machine, record });
     if (isDryRun) {
       const line = `would make ${record.name} the only master; the others could not return with their data`;
       return { summary: summarizePlan(await planOnCopy({ machine, record }, options)), lines: [line] };
     }
-    if (!isForced) await assertNoneWrites({ machine, record });
+    await assertRecoverable({ machine, record }, options);
     const action = { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } } as const;
     const plan = await runAudited(machine, action, () => recover({ machine, record }, options));
     // The master announces its generation again when it runs.
@@ -61,13 +60,13 @@ export async function recoverMaster(machine: MasterMachine, options: RecoverOpti
   });
 }
 
-const planOnCopy = (
-  { machine, record }: StoppedMaster,
-  { isForced, pausesControllers }: RecoverOptions,
-): Promise<GenerationPlan> =>
+const assertRecoverable = (master: StoppedMaster, { isForced }: RecoverOptions): Promise<void> =>
+  assertAlone(master, { isForced, cluster: () => withIsolatedMember(master, (member) => member.cluster()) });
+
+const planOnCopy = ({ machine, record }: StoppedMaster, options: RecoverOptions): Promise<GenerationPlan> =>
   machine.withScratch(async (scratch) => {
     const copy = { machine: await copyStore(machine, scratch), record };
-    if (!isForced) await assertNoneWrites(copy);
+    await assertRecoverable(copy, options);
     return withIsolatedMember({ ...copy, forceNewCluster: true }, async (member) =>
       planForDirectory(await member.view(), {
         host: machine,
@@ -75,16 +74,19 @@ const planOnCopy = (
         pki: machine.pki,
         record,
         scratch,
-        pausesControllers,
+        pausesControllers: options.pausesControllers,
       }),
     );
   });
 
-async function recover(master: StoppedMaster, { pausesControllers }: RecoverOptions): Promise<GenerationPlan> {
+async function recover(
+  master: StoppedMaster,
+  { pausesControllers, isForced }: RecoverOptions,
+): Promise<GenerationPlan> {
   const { machine } = master;
   const { lineage: before, others, name, peerUrl } = master.record;
   // After an interruption, the next start finishes the recovery.
-  const pending = { formerUrls: [...(before?.pending?.formerUrls ?? []), ...others], pausesControllers };
+  const pending = { formerUrls: [...(before?.pending?.formerUrls ?? []), ...others], pausesControllers, isForced };
   const record = await writeRecord(machine, { ...master.record, lineage: { ...before, pending } }, master.record);
   return withIsolatedMember({ machine, record, forceNewCluster: true }, async (member) => {
     const options = { host: machine, pki: machine.pki, scratch: machine.root, record, pausesControllers };

@@ -58,7 +58,7 @@ export function resumeMaster(machine: MasterMachine, { isDryRun, pausesControlle
     });
     const lines = [
       `${record.name} serves again when you start it. It now replaces ${what}.`,
-      'Stop the masters of that generation first: balancers will leave them, and their writes are not carried over.',
+      'Stop the masters of that generation first: their writes are not carried over, and balancers stay with them while they run.',
     ];
     return { summary, lines };
   });

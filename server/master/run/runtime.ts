@@ -40,7 +40,7 @@ export interface ApiServerChild {
 
 /** The master, as the supervisor of its API server sees it. */
 export interface ApiServerParent {
-  readonly member: Pick<OpenMember, 'kv' | 'followSilence'>;
+  readonly member: Pick<OpenMember, 'kv' | 'followSilence' | 'quorum'>;
   /** Called for each new process. */
   assign(): Promise<Assignment>;
   /** Returns the SHA-256 that the file with the keys of the stored objects must have. */

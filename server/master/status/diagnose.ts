@@ -2,10 +2,10 @@ import { describeEndedNode } from '../../../base/node-life.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
-import { describeGeneration } from '../state/generation/generation.ts';
 import { diagnoseAddons } from './addons.ts';
 import { commandsIn, completeCommands, type Selection } from './advice.ts';
 import { describeProof, findUnshared } from './backup.ts';
+import { diagnoseConflict, hasConflict } from './conflict.ts';
 import { diagnoseExtensions } from './extensions.ts';
 import { diagnoseKeys } from './keys.ts';
 import { STATUS_LIMITS } from './limits.ts';
@@ -24,12 +24,14 @@ export const findProblems = (cluster: Observation, nowMs: number, selection: Sel
 function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
   const problems = [
     ...diagnoseStore(cluster),
-    ...cluster.members.flatMap((member) =>
-      [...diagnoseMember(member, cluster), ...diagnoseMaster(member, cluster, nowMs)].map((found) => ({
-        ...found,
-        master: nameOf(member),
-      })),
-    ),
+    ...cluster.members
+      .filter(({ hasSeceded }) => !(hasSeceded && hasConflict(cluster)))
+      .flatMap((member) =>
+        [...diagnoseMember(member, cluster), ...diagnoseMaster(member, cluster, nowMs)].map((found) => ({
+          ...found,
+          master: nameOf(member),
+        })),
+      ),
     ...diagnoseBackup(cluster),
     ...diagnoseApiServers(cluster),
     ...diagnoseKeys(cluster),
@@ -91,11 +93,6 @@ function remedyForDown(member: MemberStatus, cluster: Observation): Remedy {
   };
 }
 
-const remedyForTimeline = (timeline: number): Remedy => ({
-  actions: ['stop-other-generation', 'remove-timeline'],
-  remedy: `decide which one is the real cluster, and stop all masters of the other; only if this cluster is the real one, and the backup of the other may be deleted, run keelson backup remove --timeline ${timeline}; otherwise see docs/backup/generations.md`,
-});
-
 const remedyForSeceded = (name: string, { leader, generation }: Observation): Remedy =>
   leader === null
     ? { remedy: 'decide which one is the real cluster, and stop all members of the other (docs/backup/generations.md)' }
@@ -115,12 +112,7 @@ function* diagnoseStore(cluster: Observation): Iterable<Problem> {
           'if it was removed, or the cluster was restored or recovered on purpose, stop it, move its data away and join again; after a mistaken recovery, keep its data, stop the recovered master, and run keelson cluster resume',
       }),
     };
-  for (const { url, timeline, ...other } of cluster.otherGenerations ?? [])
-    yield problemOf(
-      'two-generations',
-      `this cluster is generation ${cluster.generation}, and ${describeGeneration(other)} ${url === undefined ? 'claims to replace it' : `accepts writes too, at ${url}`}`,
-      timeline === undefined ? undefined : remedyForTimeline(timeline),
-    );
+  yield* diagnoseConflict(cluster);
   if (leader === null)
     yield problemOf(
       'no-quorum',
@@ -206,14 +198,16 @@ function* diagnoseMaster(
 export function* diagnoseBackup({
   members,
   backup: ofLeader,
-}: Pick<Observation, 'members' | 'backup'>): Iterable<Problem> {
+  otherGenerations = [],
+}: Pick<Observation, 'members' | 'backup' | 'otherGenerations'>): Iterable<Problem> {
   if (members.every(({ backup }) => backup === undefined)) return;
   for (const { name, backup, keelsonVersion } of members) {
+    if (backup?.conflict && hasConflict({ otherGenerations })) continue;
     if (backup?.conflict)
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find a later timeline of a copy or of replaced masters, run keelson backup list, and delete that timeline (docs/reference/archive.md#timelines). An earlier cluster counts for ten minutes after its last write',
+        'if you have just stopped the other cluster, wait: it counts for ten minutes after its last write. If this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find a later timeline of a copy or of replaced masters, run keelson backup list, and delete that timeline (docs/reference/archive.md#timelines)',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)

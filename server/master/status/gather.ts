@@ -251,12 +251,14 @@ const UNCHECKED_ARCHIVE: NotChecked = {
 
 async function readGenerations(kv: KvClient, call: CallOptions): Promise<Partial<Observation>> {
   const [{ generation }, notices] = await Promise.all([readGeneration(kv, call), readNotices(kv, call)]);
-  // Of the notices about one generation, the last counts.
+  // Of the notices about one generation, one with an address counts.
   const sorted = notices.toSorted((a, b) => Number(a.url !== undefined) - Number(b.url !== undefined));
+  const timelineOf = (id: string): number | undefined =>
+    notices.findLast((notice) => notice.generation.id === id && notice.timeline !== undefined)?.timeline;
   const others = new Map(
-    sorted.map(({ generation: { id, number, startedMs }, url, timeline }) => [
+    sorted.map(({ generation: { id, number, startedMs }, url }) => [
       id,
-      { number, startedMs, url, timeline },
+      { number, startedMs, url, timeline: timelineOf(id) },
     ]),
   );
   return { generation: generation.number, ...(others.size > 0 && { otherGenerations: [...others.values()] }) };

@@ -1,3 +1,5 @@
+import { SUCCESSION_LIMITS } from '../../../../base/quorum-period.ts';
+
 /** The limits of the protocol between generations. */
 export const GENERATION_LIMITS = {
   /** How long a master waits for another master, and for the archive. A start is delayed by no more. */
@@ -13,10 +15,7 @@ export const GENERATION_LIMITS = {
   looksPerMinor: 12,
   /** How long after its start a generation makes those visits. The addresses then have other uses. */
   visitsEndMs: 30 * 24 * 3_600_000,
-  /** A master without a leader for longer than this has been interrupted. An election takes less. */
-  interruptionMs: 15_000,
-  /** How long after an interruption a master still fences itself for a generation that began before its end. */
-  probationMs: 5 * 60_000,
+  ...SUCCESSION_LIMITS,
   /** How long a conflict is reported after it was last seen. */
   noticeSeconds: 25,
   /** Maximum number of IDs in each list of a generation, and of successors that a master tracks. The oldest go. */

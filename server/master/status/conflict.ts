@@ -1,0 +1,33 @@
+/** The problem of two generations. Its remedy covers the members and the archive that the other one has taken over. */
+
+import { describeGeneration } from '../state/generation/generation.ts';
+import { nameOf, type Observation } from './observation.ts';
+import { type Problem, problemOf } from './problems.ts';
+
+/** Reports whether the cluster knows of another generation. */
+export const hasConflict = ({ otherGenerations = [] }: Pick<Observation, 'otherGenerations'>): boolean =>
+  otherGenerations.length > 0;
+
+/** Returns one problem for each other generation. */
+export function diagnoseConflict({ generation = 1, otherGenerations = [], members }: Observation): readonly Problem[] {
+  const seceded = members.filter(({ hasSeceded }) => hasSeceded).map(nameOf);
+  return otherGenerations.map(({ url, timeline, ...other }) => {
+    const claim = url === undefined ? 'claims to replace it' : `accepts writes too, at ${url}`;
+    const resume = 'if it has served clients or revoked credentials, also resume the masters of this one';
+    const remove = `if not, and its backup may be deleted, run keelson backup remove --timeline ${timeline}`;
+    const steps = [
+      ...(other.number < generation ? [] : [resume]),
+      ...(timeline === undefined ? [] : [remove]),
+      ...(seceded.length === 0 ? [] : [`replace ${seceded.join(', ')} like a lost master`]),
+    ];
+    const ifReal = steps.length === 0 ? '' : ` If you abandon the other: ${steps.join('; ')}.`;
+    return problemOf(
+      'two-generations',
+      `this cluster is generation ${generation}, and ${describeGeneration(other)} ${claim}`,
+      {
+        actions: ['stop-other-generation', ...(timeline === undefined ? [] : (['remove-timeline'] as const))],
+        remedy: `decide which one is the real cluster, stop all masters of the other, and move their data away; its writes are not carried over.${ifReal} Then restart each balancer that still serves the stopped one (docs/backup/generations.md)`,
+      },
+    );
+  });
+}
