@@ -31,8 +31,8 @@ export interface ShrinkOptions {
 interface Progress {
   readonly done?: string;
   readonly obstacle?: string;
-  /** Set if waiting is unlikely to help. */
-  readonly isFinal?: boolean;
+  /** Set if waiting for the whole timeout is unlikely to help. */
+  readonly patienceMs?: number | undefined;
 }
 
 /**
@@ -42,11 +42,11 @@ interface Progress {
 export async function shrinkCluster(io: PeerIo, options: ShrinkOptions): Promise<void> {
   const shrink = new Shrink(io, options);
   let peers = await surveyUntilRunning(io, options);
-  for (const untilMs = io.clock.nowMs() + options.timeoutMs; ; peers = await survey(io, options.declared)) {
-    const { done, obstacle, isFinal } = await shrink.round(peers);
+  for (const startMs = io.clock.nowMs(); ; peers = await survey(io, options.declared)) {
+    const { done, obstacle, patienceMs = options.timeoutMs } = await shrink.round(peers);
     if (done !== undefined) return options.say(done);
     if (obstacle === undefined) continue;
-    if (isFinal || io.clock.nowMs() >= untilMs) {
+    if (io.clock.nowMs() - startMs >= Math.min(patienceMs, options.timeoutMs)) {
       if (options.isForced) return options.say(`continuing because of --force: ${obstacle}`);
       throw createFailure(`${obstacle}. To stop them nevertheless, add --force (in the chart, set forceReplicas)`);
     }
@@ -84,7 +84,10 @@ class Shrink {
     const text = surplus.map(formatMember).join(', ');
     if (strays.length > 0) {
       const obstacle = `cannot remove the undeclared members: ${strays.join('; ')}. ${quorum === undefined ? advice : 'See their logs'}`;
-      return { obstacle, isFinal: this.#listed.length === 0 || isForced };
+      return {
+        obstacle,
+        patienceMs: isForced || this.#listed.length === 0 ? DECLARED_LIMITS.connectivityMs : undefined,
+      };
     }
     if (this.#listed.length === 0) return this.#withoutCluster(kept);
     if (surplus.length === 0) return { done: 'the cluster has no undeclared member' };
@@ -94,7 +97,7 @@ class Shrink {
     const cause = quorum === undefined ? NO_QUORUM : await removeOne(this.#io, { quorum, surplus, say });
     if (cause === undefined) return {};
     const obstacle = `cannot remove ${text}: ${cause}. ${advice}`;
-    return { obstacle, isFinal: isForced && quorum === undefined };
+    return { obstacle, patienceMs: isForced && quorum === undefined ? DECLARED_LIMITS.connectivityMs : undefined };
   }
 
   /** A member that stays and is silent does not matter if all that leave are known to be stopped. */
@@ -102,12 +105,15 @@ class Shrink {
     const details = kept.map(({ name, failure }) => `${name}: ${failure ?? 'it waits to start'}`).join('; ');
     const cannotAsk = `cannot ask the members (${details})`;
     if (kept.some(({ silence }) => silence === 'rejected'))
-      return { obstacle: `${cannotAsk}: check the peer certificate`, isFinal: true };
+      return { obstacle: `${cannotAsk}: check the peer certificate`, patienceMs: 0 };
     const isUnknown = (peer: Peer): boolean =>
       runs(peer).match({ yes: () => false, no: () => false, unknown: Boolean });
     if (!kept.some(isUnknown)) return { done: `no declared member runs (${details})` };
     if (this.#options.former !== undefined) return { done: `${cannotAsk}, but no undeclared member runs` };
-    return { obstacle: `${cannotAsk}: check the network, because they and others may be running`, isFinal: true };
+    return {
+      obstacle: `${cannotAsk}: check the network, because they and others may be running`,
+      patienceMs: DECLARED_LIMITS.connectivityMs,
+    };
   }
 }
 

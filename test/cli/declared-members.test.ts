@@ -80,7 +80,10 @@ test('a cluster that was founded beside stopped data gives way to it, and keeps 
   await eventually('a write', () => call(second, 'kv/put', { key: btoa('old') }), WAIT);
   await original[0]?.stop();
   rmSync(first.dataDir, { recursive: true });
-  const [refused, forced] = await Promise.all([shrink(first, from, '--skip-stopped'), shrink(first, from, '--force')]);
+  const [refused, forced] = await Promise.all([
+    shrink(first, from, '--skip-stopped', '--timeout=1s'),
+    shrink(first, from, '--force', '--timeout=1s'),
+  ]);
   assert.deepEqual([refused.code, forced.code], [1, 0]);
   assert.match(refused.stderr, /m1 runs, and no member that stays is in a quorum with it/);
   await Promise.all(original.map((member) => member.stop()));
