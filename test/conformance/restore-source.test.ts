@@ -91,7 +91,7 @@ test('a master from before a restore serves nothing, and its status does not adv
   for (const { remedy } of ofMembers) assert.match(remedy, /was restored.* move its data away and join again/);
 });
 
-test('a trial restore stops nothing, both sides report it, and a balancer uses one of them', async () => {
+test('a trial restore stops nothing, both sides report it, and a balancer stays with the source', async () => {
   await output(source.keelson('snapshot', 'save', join(folder, 'trial.db')));
   await reader.follow('backup/recovery.md#Set old data aside', { only: /mv/, on: copy });
   await output(copy.keelson('snapshot', 'restore', join(folder, 'trial.db'), `--pki=${source.dataDir}/pki`));
@@ -106,7 +106,7 @@ test('a trial restore stops nothing, both sides report it, and a balancer uses o
   }
   const flags = ['--listen=127.0.0.1:0', `--servers=${source.url},${copy.url}`];
   const balancer = network.outside.start(process.execPath, [KEELSON, 'balance', ...flags]);
-  await balancer.waitFor(/belongs to generation 2, and another server to generation 3/, WAIT.timeoutMs);
+  await balancer.waitFor(/belongs to generation 3, and another server to generation 2/, WAIT.timeoutMs);
   await balancer.stop();
   await source.server?.stop('SIGKILL');
   await source.start(['server']);
