@@ -1,9 +1,9 @@
-import { assert } from '../base/assert.ts';
 import { compareBytes } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
-import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue } from '../proto/gen/etcd.ts';
+import type { LocalStore } from '../member/clients/planned-reads.ts';
+import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, type RangeRequest } from '../proto/gen/etcd.ts';
 import type { Machine } from '../storage/machine/machine.ts';
 import { MIRROR_LIMITS } from './limits.ts';
 
@@ -12,8 +12,12 @@ import { MIRROR_LIMITS } from './limits.ts';
  * reason why the copy cannot continue, if there is one. Neither the cluster id nor the revision reveals a restore from
  * a snapshot, and HashKV depends on each side's compactions. Errors: StoreError.
  */
-export async function compareWithStore(copy: Machine, kv: KvClient, signal: CancelSignal): Promise<string | undefined> {
-  const { revision } = copy;
+export async function compareWithStore(
+  copy: LocalStore,
+  kv: KvClient,
+  signal: CancelSignal,
+): Promise<string | undefined> {
+  const { revision } = copy.machine;
   try {
     return await findDifference(copy, kv, signal);
   } catch (error) {
@@ -27,9 +31,12 @@ export async function compareWithStore(copy: Machine, kv: KvClient, signal: Canc
  * Compares each page of a copy with the store at the revision at which the page is read, so the copy may go on
  * following the store. Errors: StoreError, also COMPACTED.
  */
-export async function findDifference(copy: Machine, kv: KvClient, signal: CancelSignal): Promise<string | undefined> {
-  for (const { key, rangeEnd, kvs } of pagesOf(copy)) {
-    const { revision } = copy;
+export async function findDifference(
+  copy: LocalStore,
+  kv: KvClient,
+  signal: CancelSignal,
+): Promise<string | undefined> {
+  for await (const { key, rangeEnd, revision, kvs } of pagesOf(copy)) {
     // etcd counts all keys of a range, so each request covers only one page.
     const request = { ...EMPTY_RANGE_REQUEST, key, rangeEnd, revision, limit: kvs.length + 1 };
     const theirs = (await kv.range(request, { timeoutMs: MIRROR_LIMITS.callMs, signal })).kvs;
@@ -39,35 +46,37 @@ export async function findDifference(copy: Machine, kv: KvClient, signal: Cancel
   return undefined;
 }
 
-/** The current keys of the range [key, rangeEnd). */
+/** The keys of the range [key, rangeEnd) at a revision. */
 interface Page {
   readonly key: string;
   readonly rangeEnd: string;
+  readonly revision: number;
   readonly kvs: readonly KeyValue[];
 }
 
-/** Yields a machine's current keys in pages whose ranges cover all possible keys. */
-export function* pagesOf(machine: Machine): Generator<Page, void> {
+/** Yields a store's current keys in pages whose ranges cover all possible keys. */
+export async function* pagesOf(store: LocalStore): AsyncGenerator<Page, void> {
   for (let key = '\0'; ; ) {
-    const all = read(machine, { key, rangeEnd: '\0', limit: MIRROR_LIMITS.pageKeys + 1 });
-    let sizeBytes = 0;
-    const end = all.findIndex((bytes, i) => {
-      sizeBytes += bytes.length;
-      return i === MIRROR_LIMITS.pageKeys || (i > 0 && sizeBytes > MIRROR_LIMITS.pageBytes);
-    });
-    const next = all[end];
-    const rangeEnd = next === undefined ? '\0' : decodeKeyValue(next).key;
-    // The machine may move its values while the caller waits.
-    const kvs = all.slice(0, next && end).map((bytes) => decodeKeyValue(Buffer.from(bytes)));
-    yield { key, rangeEnd, kvs };
-    if (next === undefined) return;
+    const { kvs: encoded, more, revision } = await store.range(pageFrom(store.machine, key));
+    const kvs = encoded.map((bytes) => decodeKeyValue(bytes));
+    const rangeEnd = more ? `${kvs.at(-1)?.key}\0` : '\0';
+    yield { key, rangeEnd, revision, kvs };
+    if (!more) return;
     key = rangeEnd;
   }
 }
 
+function pageFrom(machine: Machine, key: string): RangeRequest {
+  for (let limit: number = MIRROR_LIMITS.pageKeys; ; limit = Math.floor(limit / 2)) {
+    const requestRange = { ...EMPTY_RANGE_REQUEST, key, rangeEnd: '\0', limit };
+    const bytes = machine.responseBytes({ request: { case: 'requestRange', requestRange } });
+    if (limit === 1 || bytes <= MIRROR_LIMITS.pageBytes) return requestRange;
+  }
+}
+
 /** Returns the current version of a key. */
-export function keyOf(machine: Machine, key: string): KeyValue | undefined {
-  const [bytes] = read(machine, { key, rangeEnd: '', limit: 1 });
+export async function keyOf(store: LocalStore, key: string): Promise<KeyValue | undefined> {
+  const [bytes] = (await store.range({ ...EMPTY_RANGE_REQUEST, key })).kvs;
   return bytes && decodeKeyValue(bytes);
 }
 
@@ -75,10 +84,4 @@ export function keyOf(machine: Machine, key: string): KeyValue | undefined {
 export function isSame(a: KeyValue, b: KeyValue | undefined): boolean {
   const fields = ['key', 'createRevision', 'modRevision', 'version', 'lease'] as const;
   return b !== undefined && fields.every((field) => a[field] === b[field]) && compareBytes(a.value, b.value) === 0;
-}
-
-function read(machine: Machine, range: { key: string; rangeEnd: string; limit: number }): readonly Uint8Array[] {
-  const answer = machine.range({ ...EMPTY_RANGE_REQUEST, ...range });
-  assert(answer.type === 'ready', 'a machine holds its current values');
-  return answer.kvs;
 }

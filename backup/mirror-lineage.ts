@@ -1,5 +1,5 @@
+import type { LocalStore } from '../member/clients/planned-reads.ts';
 import { decodeKeyValue, type KeyValue } from '../proto/gen/etcd.ts';
-import type { Machine } from '../storage/machine/machine.ts';
 import { encodeRevisionKey } from '../storage/mvcc/revision-key.ts';
 import type { Archive, Timeline } from './archive.ts';
 import { ArchiveError } from './archive-error.ts';
@@ -24,9 +24,9 @@ export function copyName(clusterId: bigint, copyId: bigint): string {
  */
 export async function findParent(
   archive: Archive,
-  copy: { readonly machine: Machine; readonly clusterId: bigint },
+  copy: { readonly store: LocalStore; readonly clusterId: bigint },
 ): Promise<Timeline | undefined> {
-  const { machine, clusterId } = copy;
+  const { store, clusterId } = copy;
   const timelines = await archive.timelines();
   // The archive of Keelson's members belongs to them, even if they are the followed store.
   if (timelines.at(-1)?.cluster.startsWith(PREFIX) !== true) return undefined;
@@ -39,7 +39,7 @@ export async function findParent(
       if (isSameId) empty ??= timeline;
       continue;
     }
-    if (await (isSameId ? hasCommonStart(machine, past) : descendsFrom(machine, past))) return timeline;
+    if (await (isSameId ? hasCommonStart(store, past) : descendsFrom(store, past))) return timeline;
     if (++tried === MIRROR_LIMITS.timelinesTried) break;
   }
   return tried === 0 ? empty : undefined;
@@ -56,22 +56,22 @@ interface Past {
  * Reports whether at least half of the copy's oldest keys were also created in the timeline, as after a rollback.
  * If all keys are newer than the timeline, nothing contradicts it.
  */
-async function hasCommonStart(copy: Machine, past: Past): Promise<boolean> {
+async function hasCommonStart(copy: LocalStore, past: Past): Promise<boolean> {
   let oldest = Number.POSITIVE_INFINITY;
-  for (const { createRevision } of keysOf(copy)) oldest = Math.min(oldest, createRevision);
-  if (oldest > endOf(past)) return copy.revision >= endOf(past);
-  const state = await stateFrom(past, oldest);
+  for await (const { createRevision } of keysOf(copy)) oldest = Math.min(oldest, createRevision);
+  if (oldest > endOf(past)) return copy.machine.revision >= endOf(past);
+  const archived = await stateFrom(past, oldest);
   // A damaged archive needs a new base more than anything, and the id is the only evidence left.
-  if (state === undefined) return true;
-  const { machine: archived, backend } = state;
+  if (archived === undefined) return true;
   // After a rollback to before the timeline's first base, only the history in that base is evidence.
-  const row = oldest < archived.revision && (await backend.get('revision', encodeRevisionKey(oldest, 0, false)));
+  const row =
+    oldest < archived.machine.revision && (await archived.backend.get('revision', encodeRevisionKey(oldest, 0, false)));
   const first = row ? decodeKeyValue(row) : undefined;
-  if (first !== undefined && isSame(first, keyOf(copy, first.key))) return true;
+  if (first !== undefined && isSame(first, await keyOf(copy, first.key))) return true;
   let balance = 0;
-  for (const own of keysOf(copy)) {
-    if (own.createRevision > archived.revision) continue;
-    const theirs = keyOf(archived, own.key);
+  for await (const own of keysOf(copy)) {
+    if (own.createRevision > archived.machine.revision) continue;
+    const theirs = await keyOf(archived, own.key);
     const isShared =
       theirs?.createRevision === own.createRevision && (theirs.modRevision !== own.modRevision || isSame(own, theirs));
     balance += isShared ? 1 : -1;
@@ -80,12 +80,14 @@ async function hasCommonStart(copy: Machine, past: Past): Promise<boolean> {
 }
 
 /** Reports whether the copy has keys from the timeline's revisions, and all of them are exactly the timeline's. */
-async function descendsFrom(copy: Machine, past: Past): Promise<boolean> {
+async function descendsFrom(copy: LocalStore, past: Past): Promise<boolean> {
   let newest = 0;
-  for (const { modRevision } of keysOf(copy)) if (modRevision <= endOf(past)) newest = Math.max(newest, modRevision);
-  const archived = newest === 0 ? undefined : (await stateFrom(past, newest))?.machine;
+  for await (const { modRevision } of keysOf(copy))
+    if (modRevision <= endOf(past)) newest = Math.max(newest, modRevision);
+  const archived = newest === 0 ? undefined : await stateFrom(past, newest);
   if (archived === undefined) return false;
-  for (const own of keysOf(copy)) if (own.modRevision <= newest && !isSame(own, keyOf(archived, own.key))) return false;
+  for await (const own of keysOf(copy))
+    if (own.modRevision <= newest && !isSame(own, await keyOf(archived, own.key))) return false;
   return true;
 }
 
@@ -104,6 +106,6 @@ function endOf({ chains }: Past): number {
   return chains.at(-1)?.end.revision ?? 0;
 }
 
-function* keysOf(machine: Machine): Generator<KeyValue, void> {
-  for (const { kvs } of pagesOf(machine)) yield* kvs;
+async function* keysOf(store: LocalStore): AsyncGenerator<KeyValue, void> {
+  for await (const { kvs } of pagesOf(store)) yield* kvs;
 }

@@ -2,6 +2,7 @@ import { messageOf } from '../base/error-message.ts';
 import type { KvClient, WatchStream } from '../etcd-client/kv-client.ts';
 import type { Clock } from '../io/interfaces.ts';
 import { sleep } from '../io/timers.ts';
+import { storeOf } from '../member/clients/planned-reads.ts';
 import type { Member } from '../member/member.ts';
 import type { CommandBody } from '../proto/command-rules.ts';
 import {
@@ -116,7 +117,7 @@ export class Mirror {
    */
   async #verify(kv: KvClient, stream: WatchStream): Promise<void> {
     await untilAnswering(stream, this.#clock);
-    const difference = await compareWithStore(this.#member.machine, kv, this.#options.signal);
+    const difference = await compareWithStore(storeOf(this.#member), kv, this.#options.signal);
     if (difference !== undefined) throw new OutOfStep(difference);
     this.#wasVerified = true;
   }

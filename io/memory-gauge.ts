@@ -45,6 +45,13 @@ export class MemoryGauge {
     if (this.#unmeasuredBytes + bytes >= LIMITS.stepShare * this.#limitBytes) this.#measure();
   }
 
+  /** Records that bytes were allocated without a claim and are garbage now. */
+  passed(bytes: number): void {
+    this.#unmeasuredBytes += bytes;
+    this.dropped(bytes);
+    this.expect(0);
+  }
+
   /** Records a change of the claimed bytes. */
   changed(bytes: number): void {
     if (bytes > 0) this.#unmeasuredBytes += bytes;

@@ -11,6 +11,8 @@ export interface MemoryPlan {
   readonly stateBytes: number;
   /** The bound on each of RocksDB's cache, the unapplied log, and the rows that are not yet written. */
   readonly bufferBytes: number;
+  /** The bound on the log between two of its compactions, and on one of its files, which a start reads whole. */
+  readonly logBytes: number;
   /** The bound on a watch stream's outbox, and on one step of a catch-up. */
   readonly outboxBytes: number;
 }
@@ -25,6 +27,7 @@ export function planMemory(limitBytes = Number.POSITIVE_INFINITY): MemoryPlan {
     callBytes,
     stateBytes: Number.isFinite(limitBytes) ? budgetBytes - callBytes : limitBytes,
     bufferBytes: Math.max(4 * MIB, Math.round(limitBytes / 48)),
+    logBytes: Math.max(4 * MIB, Math.round(limitBytes / 32)),
     outboxBytes: Math.max(MIB, Math.round(limitBytes / 256)),
   };
 }

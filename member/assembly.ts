@@ -2,7 +2,9 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Replica } from './apply/replica.ts';
 import { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
+import { Checkpointer } from './background/checkpointer.ts';
 import type { LeaseKeeper } from './background/lease-keeper.ts';
+import type { Scrubber } from './background/scrubber.ts';
 import type { Slowness } from './background/slowness.ts';
 import type { SpaceReclaimer } from './background/space-reclaimer.ts';
 import { BackgroundTasks } from './background/tasks.ts';
@@ -22,6 +24,7 @@ import {
   makeReclaimer,
   makeRemovalReports,
   makeReplica,
+  makeScrubber,
   makeSlowDisk,
   makeSlowness,
   makeSnapshots,
@@ -72,6 +75,8 @@ export class MemberAssembly implements MemberContext {
   readonly slowDisk: SlowDisk;
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
+  readonly checkpointer: Checkpointer;
+  readonly scrubber: Scrubber;
   readonly slowness: Slowness;
   readonly background: BackgroundTasks;
 
@@ -100,6 +105,8 @@ export class MemberAssembly implements MemberContext {
     this.passwords = new PasswordCheck(member.io.passwords, (member.config.auth ?? DEFAULT_AUTH).bcryptCost);
     this.snapshots = makeSnapshots(this);
     this.compactor = makeCompactor(this);
+    this.checkpointer = new Checkpointer(member, opened, (event) => this.events.report(event));
+    this.scrubber = makeScrubber(this);
     this.reclaimer = makeReclaimer(this);
     this.driver = makeDriver(this);
     this.slowDisk = makeSlowDisk(this);

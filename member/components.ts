@@ -2,7 +2,9 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Replica } from './apply/replica.ts';
 import type { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
+import type { Checkpointer } from './background/checkpointer.ts';
 import type { LeaseKeeper } from './background/lease-keeper.ts';
+import type { Scrubber } from './background/scrubber.ts';
 import type { Slowness } from './background/slowness.ts';
 import type { SpaceReclaimer } from './background/space-reclaimer.ts';
 import type { BackgroundTasks } from './background/tasks.ts';
@@ -62,6 +64,8 @@ export interface MemberComponents extends MemberFoundation {
 
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
+  readonly checkpointer: Checkpointer;
+  readonly scrubber: Scrubber;
   readonly slowness: Slowness;
   readonly background: BackgroundTasks;
 }

@@ -12,6 +12,7 @@ import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
 import { LeaseCheckpoints } from './background/lease-checkpoints.ts';
 import { LeaseKeeper } from './background/lease-keeper.ts';
+import { Scrubber } from './background/scrubber.ts';
 import { Slowness } from './background/slowness.ts';
 import { SpaceReclaimer } from './background/space-reclaimer.ts';
 import { LinearizableReads } from './clients/linearizable-reads.ts';
@@ -61,6 +62,8 @@ export function makeReplica(context: MemberContext): Replica {
   return new Replica(machine, backends.backend, {
     clock: member.io.clock,
     maxUnwrittenBytes: member.budget.plan.bufferBytes,
+    wantsPrevious: () => context.watches.hub.wantsPrevious,
+    fits: (bytes) => member.budget.fits('responses', bytes),
     persisted: (raftState.entries.at(-1)?.index ?? raftState.snapshot.index) as Index,
     onApplied: (applied, entry) => events.onApplied(applied, entry),
     onConfChange: (change) => context.raft.applyConfChange(change),
@@ -76,7 +79,10 @@ export function makeReplica(context: MemberContext): Replica {
       events.report({ type: 'storeCompacted', revision });
       context.reclaimer.compacted(revision);
     },
-    onDamage: (error) => damage.report(error),
+    onDamage: (error) => {
+      context.checkpointer.rowMissing(error.message);
+      damage.report(error);
+    },
     onFailure: (error) => events.onFailure(error),
   });
 }
@@ -105,7 +111,6 @@ export function makeWatches(context: MemberContext): WatchService {
     }),
     replica: context.replica,
     budget,
-    maxRequestBytes: member.limits.maxRequestBytes,
     progressIntervalMs: member.times.progressIntervalMs,
     jitter: () => member.io.random.uint32() / 2 ** 32,
     onFailure: (error) => events.onFailure(error),
@@ -365,6 +370,7 @@ async function install(context: MemberContext, meta: SnapshotMeta): Promise<void
   context.compactor.installed(meta.index);
   context.watches.reset(revision, compactRevision);
   context.tokens.reset();
+  context.scrubber.replaced();
   events.setPeers();
   events.onAlarms();
   events.report({ type: 'snapshotInstalled', index: meta.index, durationMs: io.clock.nowMs() - startMs });
@@ -381,8 +387,14 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
     format: member.format,
     backends: opened.backends,
     replica: context.replica,
-    twoStatesBytes: Math.min(member.limits.twoStatesBytes, member.budget.plan.callBytes / 4),
-    collectGarbage: () => io.processMemory?.collect('full'),
+    cacheBytes: Math.min(
+      MEMBER_LIMITS.incomingCacheBytes,
+      member.budget.plan.callBytes / 4,
+      config.valueCacheBytes ?? Number.POSITIVE_INFINITY,
+    ),
+    spareDiskBytes: async () =>
+      ((await io.freeDiskBytes?.(config.dataDir)) ?? Number.POSITIVE_INFINITY) - MEMBER_LIMITS.sweepFloorBytes,
+    onProgress: (index, doneBytes) => events.report({ type: 'snapshotReceiving', index, doneBytes }),
     isInLog: (index) => context.raft.termOf(index) !== undefined,
     onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
   });
@@ -395,7 +407,8 @@ export function makeCompactor(context: MemberContext): LogCompactor {
     wal: opened.wal,
     replica: context.replica,
     limits: member.limits,
-    headroomBytes: () => member.budget.headroomBytes + context.raft.logBytesAfter(0 as Index),
+    headroomBytes: () =>
+      member.budget.headroomBytes + context.raft.logBytesAfter(0 as Index) + member.machine.memory().values,
     onCompacted: (index) => events.report({ type: 'logCompacted', index }),
     onFailure: (error) => events.onFailure(error),
   });
@@ -409,8 +422,19 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
     backends: context.opened.backends,
     limits: member.limits,
     freeBytes: async () => member.io.freeDiskBytes?.(member.config.dataDir),
-    onSwept: (revision, swept) => events.report({ type: 'storeSwept', revision, ...swept }),
-    onReclaimed: (revision, durationMs) => events.report({ type: 'spaceReclaimed', revision, durationMs }),
+    beforeSweep: (revision) => context.checkpointer.beforeSweep(revision),
+    onEvent: (event) => events.report(event),
+    onFailure: (error) => events.onFailure(error),
+  });
+}
+
+export function makeScrubber({ member, events, replica, opened }: MemberContext): Scrubber {
+  return new Scrubber({
+    clock: member.io.clock,
+    writer: replica.writer,
+    limits: member.limits,
+    isVerified: opened.loaded.checkpoint === undefined,
+    onEvent: (event) => events.report(event),
     onFailure: (error) => events.onFailure(error),
   });
 }

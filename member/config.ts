@@ -48,6 +48,8 @@ export interface MemberConfig {
   readonly heartbeatTicks?: number;
   /** Bytes of live data at which writes are rejected; 0 means unlimited. Reported in the status. */
   readonly quotaBytes?: number;
+  /** An upper bound on the memory for values. If unset, they get what the index and the calls leave. */
+  readonly valueCacheBytes?: number;
   /** If unset, a full store rejects every write that adds data, as etcd does. */
   readonly reserve?: ReserveConfig;
   /** The newest supported command format. Defaults to COMMAND_FORMAT; tests lower it to emulate an older version. */
@@ -135,10 +137,11 @@ export interface MemberLimits {
   readonly maxRequestBytes: number;
   readonly spaceCheckMs: number;
   readonly checkpointKeys: number;
+  readonly checkpointEveryBytes: number;
+  readonly scrubEveryMs: number;
   readonly stateHashMs: number;
   readonly sweepRows: number;
   readonly copyFromBytes: number;
-  readonly twoStatesBytes: number;
   readonly clearAlarmMs: number;
   readonly minFreeDiskBytes: number;
   readonly foundingListenMs: number;

@@ -85,8 +85,8 @@ export const MEMBER_LIMITS = {
    */
   leastAfterSnapshotBytes: 128 * 1024 * 1024,
   mostAfterSnapshotBytes: 1024 * 1024 * 1024,
-  /** A follower with more live data frees its values before it loads those of a snapshot. Reads wait meanwhile. */
-  twoStatesBytes: 64 * 1024 * 1024,
+  /** The values that a follower caches while it receives a snapshot, beside those of its present state. */
+  incomingCacheBytes: 64 * 1024 * 1024,
   /** A snapshot that no follower has read for this long is removed. */
   snapshotIdleMs: 10_000,
   /**
@@ -119,8 +119,12 @@ export const MEMBER_LIMITS = {
    */
   copyPasses: 10,
   copyLastBytes: 1024 * 1024,
-  /** Free disk space that a copy needs, as a multiple of the backend's size. */
+  /** Free disk space that a copy or a rewrite in one piece needs, as a multiple of the rows that stay. */
   copySpaceFactor: 1.5,
+  /** With less, extents are rewritten one by one, each only if it leaves this much for the log. */
+  sweepFloorBytes: 4 * 1024 * 1024,
+  /** The space that an extent without live rows needs, for its deletes. */
+  leastSweepBytes: 256 * 1024,
   /** Approximate bytes reclaimed per call, which bounds how long a stop may have to wait. */
   reclaimPieceBytes: 64 * 1024 * 1024,
   /** The pause after reclaiming, as a multiple of its duration. Reclaiming takes at most a tenth of the time. */
@@ -180,6 +184,8 @@ export const MEMBER_LIMITS = {
   stateHashMs: 10_000,
   /** The interval between checks of the quota and free disk space. */
   spaceCheckMs: 1000,
+  /** The disk is checked sooner if entries would use up its space at this factor: the log, the database and a margin. */
+  diskBytesPerEntryByte: 4,
   /** With less free space, a member reports a shortage while its log can still be written. It ends at twice as much. */
   minFreeDiskBytes: 32 * 1024 * 1024,
   /**
@@ -216,19 +222,39 @@ export const MEMBER_LIMITS = {
   startElectionTicks: 20,
   startElectionSettleMs: 4,
   /**
-   * A stopping member writes a checkpoint if it has at least `checkpointKeys` keys and at most `maxCheckpointBytes`. To
+   * A stopping member writes a checkpoint if it has at least `checkpointKeys` keys or `checkpointStopBytes` of values. To
    * bound the shutdown, it waits at most `checkpointWaitMs` for its backend and `checkpointWriteMs` for the file.
    */
   checkpointKeys: 10_000,
-  maxCheckpointBytes: 2 * 1024 * 1024 * 1024,
+  checkpointStopBytes: 64 * 1024 * 1024,
   checkpointWaitMs: 1000,
   checkpointWriteMs: 8000,
-  /** Approximate size of a key in a checkpoint, excluding its value. */
-  checkpointKeyBytes: 128,
-  /** Checkpoint blocks (1 MiB, some 4 MiB) read concurrently at startup. */
-  checkpointReaders: 3,
-  /** The pause between blocks when the remaining checkpoint values are loaded in the background. */
-  storedValuesPauseMs: 10,
+  /**
+   * A running member writes a checkpoint when the rows since the last one reach this size, and that of the index. A row
+   * costs a start as much as `checkpointRowBytes` more.
+   */
+  checkpointEveryBytes: 256 * 1024 * 1024,
+  checkpointRowBytes: 512,
+  /**
+   * It abandons one that would delay entries for longer than `checkpointPauseMs`. Before the next, it waits for
+   * `checkpointRestShare` times the pause, and after a failure at least `checkpointRetryMs`.
+   */
+  checkpointPauseMs: 2000,
+  checkpointRestShare: 30,
+  checkpointRetryMs: 60_000,
+  /** Checkpoint blocks (up to 4 MiB) that are read or written concurrently. */
+  checkpointBlocksAtOnce: 3,
+  /** All rows are verified at this interval, at `scrubBytes` in each tick. */
+  scrubEveryMs: 24 * 3_600_000,
+  scrubBytes: 512 * 1024,
+  /** The bytes and the time in each tick while that fills the cache. */
+  fillCacheBytes: 32 * 1024 * 1024,
+  fillCacheMs: 50,
+  /** The entries and bytes whose values are loaded together with those of the first that needs any. */
+  lookAheadEntries: 256,
+  lookAheadBytes: 2 * 1024 * 1024,
+  /** The interval between reports of a long start, sweep or snapshot. */
+  progressMs: 10_000,
   /** How long a clean stop waits for another member to take over, in election timeouts. */
   transferElectionTimeouts: 2,
   /** The polling interval during a leadership transfer. */
@@ -260,11 +286,7 @@ export const FITNESS_LIMITS = {
 
 /** The member's side of its memory budget (io/memory-plan.ts, docs/operating/sizing.md). */
 export const MEMORY_LIMITS = {
-  /** The memory that live keys may not use, which is at most `mostReservedShare` of the limit. */
-  reservedBytes: 320 * 1024 * 1024,
-  mostReservedShare: 0.75,
-  indexBytesPerKey: 200,
-  /** The free part of the memory for live keys or for the state below which a member warns, and below which it has a shortage. */
+  /** The free part of the memory for the state below which a member warns, and below which it has a shortage. */
   lowShare: 0.3,
   shortShare: 0.1,
   /** The interval at which the warning is repeated. */
@@ -283,12 +305,23 @@ export const MEMORY_LIMITS = {
   largeProposalBytes: 1024,
   /** The part of the headroom for calls that the log for a follower may take. It is twice as much after a snapshot. */
   followerLogShare: 1 / 4,
-  /** The part of the headroom for calls that one read from the backend may take, if all its rows are as large as can be. */
-  blindReadShare: 1 / 8,
+  /** The rows and bytes that are read from the backend at a time. */
+  fetchRows: 512,
+  fetchBytes: 4 * 1024 * 1024,
+  /** A read that loads more values than this caches them only in free memory. */
+  displacingRows: 4,
   /** The memory of a row from the backend besides its bytes. */
   oldRowBytes: 256,
   /** The memory of a list of all leases, as a part of their own. */
   leaseListShare: 1 / 4,
+} as const;
+
+/** How 0.6.0 limits its live data (`background/older-members.ts`). */
+export const OLDER_MEMORY_LIMITS = {
+  /** The memory that live keys may not use, which is at most `mostReservedShare` of the limit. */
+  reservedBytes: 320 * 1024 * 1024,
+  mostReservedShare: 0.75,
+  indexBytesPerKey: 200,
 } as const;
 
 /** Limits on tokens and passwords. */

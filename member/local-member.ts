@@ -42,6 +42,8 @@ export interface LocalMember {
   readonly fenced: string | undefined;
   readonly shortage: Shortage | undefined;
   readonly dataLimitBytes: number;
+  /** Whether no member runs a release that keeps all values in memory. */
+  readonly allCacheValues: boolean;
   assertServing(): void;
   raftStatus(): RaftStatus;
   clusterView(): ClusterView;

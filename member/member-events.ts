@@ -104,7 +104,9 @@ export class MemberEvents {
     const context = this.#context;
     const { member, leases } = context;
     context.compactor.applied(entry.data.length);
+    context.background.wrote(entry.data.length);
     context.metrics.applied(applied);
+    context.checkpointer.applied(applied);
     // etcd has handled the renewals so far, so every lease starts again with its full TTL.
     if (applied.outcome.type === 'switched') leases.demote();
     if (member.isLeader && entry.term === context.driver.role.term) leases.promote();
@@ -194,6 +196,8 @@ export class MemberEvents {
     const count = config.keepsExpiredLeases === true || followsEtcd(machine.takeover) ? 0 : leases.tick();
     if (count > 0) this.report({ type: 'leasesExpired', count });
     background.tick();
+    this.#context.checkpointer.tick();
+    this.#context.scrubber.tick();
     this.#leaveLeadership();
     this.#context.slowness.tick();
     this.#context.keeper.tick();

@@ -38,7 +38,6 @@ import type { MemberEvent, MetricSample, Shortage } from './observer.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
 import { takeDirectories } from './start/data-directory.ts';
-import { keepCheckpoint, settleForCheckpoint } from './start/keep-checkpoint.ts';
 import { openMember } from './start/startup.ts';
 
 /**
@@ -102,7 +101,8 @@ export class Member implements LocalMember {
     this.format = config.format ?? COMMAND_FORMAT;
     this.io = io;
     this.budget = new MemoryBudget(io.memoryLimitBytes, io.processMemory);
-    this.limits = { ...MEMBER_LIMITS, ...config.limits };
+    const compactEveryBytes = Math.min(MEMBER_LIMITS.compactEveryBytes, this.budget.plan.logBytes);
+    this.limits = { ...MEMBER_LIMITS, compactEveryBytes, ...config.limits };
     this.times = timesOf(config, this.limits);
     this.id = identity.memberId;
     this.clusterId = identity.clusterId;
@@ -200,6 +200,10 @@ export class Member implements LocalMember {
 
   get dataLimitBytes(): number {
     return this.#context.background.dataLimitBytes;
+  }
+
+  get allCacheValues(): boolean {
+    return this.#context.background.olderMembers.areGone;
   }
 
   /** How this member compares with its peers. */
@@ -420,6 +424,7 @@ export class Member implements LocalMember {
       size: machine.size(),
       memory: { ...machine.memory(), log: this.#context.raft.logBytesAfter(0 as Index), ...this.budget.used },
       budget: this.budget,
+      cache: { ...machine.cacheState(), readRows: this.replica.writer.readRows },
       disk: await this.#context.replica.writer.size(),
       traffic: this.#context.peers.traffic(),
       revision: machine.revision,
@@ -442,9 +447,9 @@ export class Member implements LocalMember {
   /** Starts listening and running. Called once by startMember. */
   async begin(): Promise<void> {
     await this.#listen();
-    const { events, opened, founding, replica } = this.#context;
+    const { events, opened, founding, replica, checkpointer } = this.#context;
     events.setPeers();
-    const { machine, raftState, repairedBytes, rebuilt, damage, storedValues } = opened;
+    const { machine, raftState, repairedBytes, rebuilt, damage, loaded } = opened;
     if (repairedBytes > 0) events.report({ type: 'repaired', tornBytes: repairedBytes });
     if (rebuilt !== undefined) events.report({ type: 'rebuilt', ...rebuilt });
     const replayed = Math.max(0, raftState.hardState.commit - machine.applied);
@@ -454,13 +459,15 @@ export class Member implements LocalMember {
       memberId: this.id,
       applied: machine.applied,
       replayed,
-      fromCheckpoint: storedValues !== undefined,
+      fromCheckpoint: loaded.checkpoint !== undefined,
     });
-    damage.listen((error) => events.fence(damageText(error)));
+    damage.listen((error) => {
+      checkpointer.damaged();
+      events.fence(damageText(error));
+    });
     if (this.isFounded) this.takePart();
     else founding.start();
     replica.compact();
-    storedValues?.readAll(this.io.clock, (error) => events.onFailure(error));
     void publishAttributes(this).then((isKnown) => {
       if (isKnown) events.report({ type: 'published' });
     });
@@ -511,13 +518,14 @@ export class Member implements LocalMember {
     context.proposals.failAll(stopped);
     context.reads.stop();
     this.watches.stop();
-    const isSettled = isClean && (await settleForCheckpoint(this, isDriven));
+    if (isClean) await context.checkpointer.settle(isDriven);
     await Promise.all([isDriven, context.peers.close(), context.replica.stop(), context.founding.amended]);
     await context.compactor.stop();
     await context.reclaimer.stop();
     await context.snapshots.close();
-    if (isSettled) await keepCheckpoint(this, opened.identity).catch(() => undefined);
-    await opened.storedValues?.close();
+    await context.scrubber.stop();
+    await context.checkpointer.stop({ saves: isClean });
+    await context.background.olderMembers.recorded;
     await opened.wal.close().catch(() => undefined);
     await opened.backends.close().catch(() => undefined);
     await this.#lock.release();

@@ -34,6 +34,7 @@ export interface MetricSources {
   /** The bytes that count towards the memory budget, by use. */
   readonly memory: Readonly<Record<string, number>>;
   readonly budget: Pick<MemoryBudget, 'plan' | 'counts'>;
+  readonly cache: { readonly limitBytes: number; readonly uncachedBytes: number; readonly readRows: number };
 }
 
 /**
@@ -184,7 +185,7 @@ export class MemberMetrics {
     ];
   }
 
-  #memorySamples({ memory, budget: { plan, counts } }: MetricSources): MetricSample[] {
+  #memorySamples({ memory, cache, budget: { plan, counts } }: MetricSources): MetricSample[] {
     const bounded = (bytes: number): number => (Number.isFinite(bytes) ? bytes : 0);
     return [
       gauge('keelson_memory_budget_bytes', 'Memory that clients may make this member use.', bounded(plan.budgetBytes)),
@@ -192,6 +193,9 @@ export class MemberMetrics {
       ...Object.entries(memory).map(([use, bytes]) =>
         gauge('keelson_memory_used_bytes', 'Memory that counts towards the budget.', bytes, { use }),
       ),
+      gauge('keelson_value_cache_limit_bytes', 'Memory that cached values may use now.', bounded(cache.limitBytes)),
+      gauge('keelson_value_uncached_bytes', 'Bytes of live data that are only on disk.', cache.uncachedBytes),
+      counter('keelson_value_disk_reads_total', 'Values that were read from the database.', cache.readRows),
       counter('keelson_memory_rejected_total', 'Calls and connections rejected for lack of memory.', counts.rejected),
       counter('keelson_memory_cut_off_total', 'Stalled calls and connections ended to free memory.', counts.cutOff),
     ];

@@ -12,9 +12,11 @@ export type MemberEvent =
       readonly memberId: bigint;
       readonly applied: number;
       readonly replayed: number;
-      /** Whether the member loaded the checkpoint of a clean stop instead of reading every row. */
+      /** Whether the member loaded a checkpoint and the later rows, instead of every row. */
       readonly fromCheckpoint: boolean;
     }
+  /** A long start or import has read this much. */
+  | { readonly type: 'loading'; readonly doneBytes: number; readonly totalBytes: number }
   /** The member's name and client URLs are published to the cluster. */
   | { readonly type: 'published' }
   | { readonly type: 'repaired'; readonly tornBytes: number }
@@ -31,6 +33,24 @@ export type MemberEvent =
   | { readonly type: 'leaderChanged'; readonly leader: bigint; readonly term: number; readonly isSelf: boolean }
   | { readonly type: 'snapshotInstalled'; readonly index: number; readonly durationMs: number }
   | { readonly type: 'snapshotFailed'; readonly reason: string }
+  /** A long snapshot has been received up to here. */
+  | { readonly type: 'snapshotReceiving'; readonly index: number; readonly doneBytes: number }
+  /** The index was saved for the next start. No entry was applied for `pausedMs`. */
+  | { readonly type: 'checkpointSaved'; readonly revision: number; readonly bytes: number; readonly pausedMs: number }
+  | { readonly type: 'checkpointFailed'; readonly reason: string }
+  /** All stored revisions match their checksums. */
+  | { readonly type: 'storeVerified'; readonly bytes: number; readonly durationMs: number }
+  /** A long sweep or copy has examined this much. */
+  | { readonly type: 'storeSweeping'; readonly doneBytes: number; readonly totalBytes: number }
+  /** Dead rows stay on disk, because rewriting the live ones beside them needs more free space. */
+  | { readonly type: 'spaceNotReclaimed'; readonly neededBytes: number; readonly advice: string }
+  /** A release that keeps all values in memory would have a shortage with this member's data and limit. */
+  | {
+      readonly type: 'downgradeNeedsMemory';
+      readonly neededBytes: number;
+      readonly availableBytes: number;
+      readonly advice: string;
+    }
   | { readonly type: 'logCompacted'; readonly index: number }
   | { readonly type: 'storeCompacted'; readonly revision: number }
   | { readonly type: 'storeSwept'; readonly revision: number; readonly rows: number; readonly durationMs: number }
@@ -97,7 +117,7 @@ export type MemberEvent =
 export type Shortage = 'disk space' | 'memory';
 
 /** The part of a member's memory that an operator should reduce. */
-export type MemoryCause = 'keys' | 'history' | 'leases' | 'auth' | 'connections';
+export type MemoryCause = 'keys' | 'history' | 'leases' | 'auth' | 'connections' | 'upgrade';
 
 /** The reason why a leader stepped down. */
 export type StepDownReason = 'corrupt' | 'slow-disk' | 'slow' | 'wrong-clock';

@@ -138,5 +138,7 @@ function statusOf(member: LocalMember): Extract<PeerResult, { case: 'memberStatu
     hasShortage: member.shortage !== undefined,
     fitness: member.fitness.report(),
     lastUpload: member.replica.lastUpload,
+    cachesValues: true,
+    allCacheValues: member.allCacheValues,
   };
 }

@@ -6,6 +6,7 @@ import { currentHeader } from '../etcd-client/current-header.ts';
 import type { GrpcClient } from '../etcd-client/grpc-client.ts';
 import { sleep } from '../io/timers.ts';
 import { type Deadline, deadlineOf, withDeadline } from '../member/clients/deadline.ts';
+import { storeOf } from '../member/clients/planned-reads.ts';
 import type { Member } from '../member/member.ts';
 import { TakeoverPhase } from '../proto/gen/command.ts';
 import { AlarmType } from '../proto/gen/etcd.ts';
@@ -80,7 +81,7 @@ export class Epoch {
   async #prepareAndSwitch(): Promise<void> {
     await this.#catchUp();
     await this.#copier.copyAuth();
-    const difference = await findDifference(this.#member.machine, this.#kv, this.#ending);
+    const difference = await findDifference(storeOf(this.#member), this.#kv, this.#ending);
     if (difference !== undefined) throw new OutOfStep(difference);
     await this.#copier.copyLeases();
     if (this.#phase === TakeoverPhase.VERIFYING)

@@ -1,6 +1,6 @@
 import { type Event, EventType } from '../proto/gen/etcd.ts';
 import type { Shape, Watcher } from './hub-stream.ts';
-import type { PreparedEvent } from './watch-event.ts';
+import { lacksPrevious, type PreparedEvent } from './watch-event.ts';
 
 /** The events of one response. Watchers with the same range and shape share the same `events` array. */
 export interface EventBatch {
@@ -13,6 +13,8 @@ export interface EventBatch {
 /** The events that match one group. Batches are built at most once per shape and start revision. */
 export class GroupDelivery {
   readonly matched: PreparedEvent[] = [];
+  /** The matched events that lack their previous value. */
+  readonly #incomplete: PreparedEvent[] = [];
   readonly #fragmentBytes: number;
   readonly #formed = new Map<Shape, Map<number, readonly EventBatch[]>>();
   /** The previous result, cached because most watchers of a group need the same batches. */
@@ -20,6 +22,17 @@ export class GroupDelivery {
 
   constructor(fragmentBytes: number) {
     this.#fragmentBytes = fragmentBytes;
+  }
+
+  add(event: PreparedEvent): void {
+    this.matched.push(event);
+    if (lacksPrevious(event)) this.#incomplete.push(event);
+  }
+
+  /** Reports whether the events have every previous value that `watcher` would be sent. */
+  isCompleteFor({ shape, next }: Watcher): boolean {
+    if (!shape.prevKv || this.#incomplete.length === 0) return true;
+    return !this.#incomplete.some((event) => event.revision >= next && !isFiltered(event, shape));
   }
 
   /**
@@ -58,7 +71,7 @@ export class GroupDelivery {
     const runs: { readonly events: Event[]; sizeBytes: number }[] = [];
     for (let i = skip; i < this.matched.length; i++) {
       const prepared = this.matched[i] as PreparedEvent;
-      if (prepared.bare.type === EventType.PUT ? shape.noPut : shape.noDelete) continue;
+      if (isFiltered(prepared, shape)) continue;
       const sizeBytes = shape.prevKv
         ? prepared.sizeBytes
         : prepared.sizeBytes - (prepared.withPrevKv.prevKv?.length ?? 0);
@@ -69,4 +82,8 @@ export class GroupDelivery {
     }
     return runs.map(({ events, sizeBytes }, i) => ({ events, sizeBytes, fragment: i < runs.length - 1 }));
   }
+}
+
+function isFiltered({ bare }: PreparedEvent, shape: Shape): boolean {
+  return bare.type === EventType.PUT ? shape.noPut : shape.noDelete;
 }

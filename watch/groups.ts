@@ -39,6 +39,15 @@ export class Groups {
     this.#size--;
   }
 
+  /** Reports whether the range of any watcher contains the key. */
+  covers(key: string): boolean {
+    let isCovered = false;
+    this.#index.covering(key, () => {
+      isCovered = true;
+    });
+    return isCovered;
+  }
+
   groupOf(watcher: Watcher): Group | undefined {
     return this.#index.get(watcher.start, watcher.end);
   }
@@ -67,7 +76,7 @@ export class Groups {
       this.#index.covering(event.key, (group) => {
         let delivery = deliveries.get(group);
         if (delivery === undefined) deliveries.set(group, (delivery = new GroupDelivery(fragmentBytes)));
-        delivery.matched.push(event);
+        delivery.add(event);
       });
     }
     return deliveries;

@@ -71,6 +71,9 @@ export class WatchHub {
   readonly #streams = new Set<HubStream>();
   readonly #synced = new Groups();
   readonly #behind = new Set<Watcher>();
+  /** The watchers that want previous values, synced or not. */
+  readonly #withPrevious = new Groups();
+  readonly #wantsPrevious = (key: string): boolean => this.#withPrevious.covers(key);
   #ready = new Set<HubStream>();
   /** Streams whose progress request is waiting for the store to reach a watcher's start revision. */
   readonly #early = new Set<HubStream>();
@@ -107,6 +110,11 @@ export class WatchHub {
   /** Whether `catchUp` has work: a watcher is behind and not stalled. */
   get hasBehind(): boolean {
     return this.#behind.size > 0;
+  }
+
+  /** Reports whether a watcher wants the previous value of a key. Undefined if none wants any. */
+  get wantsPrevious(): ((key: string) => boolean) | undefined {
+    return this.#withPrevious.size === 0 ? undefined : this.#wantsPrevious;
   }
 
   get stats(): WatchHubStats {
@@ -161,6 +169,7 @@ export class WatchHub {
       return;
     }
     stream.watchers.set(watcher.id, watcher);
+    if (watcher.shape.prevKv) this.#withPrevious.add(watcher);
     this.#watcherCount++;
     this.#watcherBytes += watcherBytes(watcher.start, watcher.end);
     this.#answer(stream, { watchId: watcher.id, created: true });
@@ -240,7 +249,7 @@ export class WatchHub {
       for (const [group, delivery] of this.#synced.match(published, this.#limits.fragmentBytes)) {
         for (const watcher of group.watchers) {
           if (watcher.next > this.#revision) continue;
-          if (watcher.stream.hasRoom) this.#send(watcher, delivery, this.#header);
+          if (watcher.stream.hasRoom && delivery.isCompleteFor(watcher)) this.#send(watcher, delivery, this.#header);
           else this.#fallBehind(watcher, first.revision);
         }
       }
@@ -293,8 +302,9 @@ export class WatchHub {
         maxRevisions: this.#limits.catchUpRevisions,
         maxBytes: this.#limits.catchUpBytes,
       });
-      if (slice === undefined) return this.#readFrom(from);
-      this.#deliverHistory(slice.events, { from: 0, through: slice.through, prevKv: true });
+      if (slice === undefined) return this.#read(from, this.#recent.firstRevision - 1);
+      const unserved = this.#deliverHistory(slice.events, { from: 0, through: slice.through, prevKv: true });
+      if (unserved.length > 0) return this.#read(this.#lowestNext() ?? from, slice.through);
     }
     return { type: 'more' };
   }
@@ -302,15 +312,19 @@ export class WatchHub {
   /**
    * Delivers events read from the backend: all of revisions [from, through], in order, with previous values if
    * `prevKv`. Without previous values it skips watchers that need them, which may have been created during the read.
+   * With `tooLarge`, the empty previous values cannot be loaded, and the watchers that need them are cancelled with that
+   * reason.
    */
   supply(
     batches: readonly RevisionEvents[],
-    range: { readonly from: number; readonly through: number; readonly prevKv: boolean },
+    range: { readonly from: number; readonly through: number; readonly prevKv: boolean; readonly tooLarge?: string },
   ): void {
     this.#offerPublished();
     this.#settle();
     const events = batches.flatMap((batch) => batch.events.map((event) => preparedEvent(batch.revision, event)));
-    this.#deliverHistory(events, { ...range, through: Math.min(range.through, this.#revision) });
+    const unserved = this.#deliverHistory(events, { ...range, through: Math.min(range.through, this.#revision) });
+    if (range.tooLarge !== undefined)
+      for (const watcher of unserved) this.#end(watcher, { cancelReason: range.tooLarge });
     this.#settle();
   }
 
@@ -335,6 +349,8 @@ export class WatchHub {
     }
     for (const watcher of [...synced, ...this.#behind]) assert(all.has(watcher), 'a watcher has an open stream');
     assert(all.size === this.#watcherCount, 'watchers are counted');
+    const withPrevious = [...all].filter(({ shape }) => shape.prevKv);
+    assert(withPrevious.length === this.#withPrevious.check().size, 'watchers that want previous values are indexed');
     for (const stream of [...this.#ready, ...this.#early]) assert(this.#streams.has(stream), 'a stream is open');
     assert(this.#compactRevision <= this.#revision, 'the compact revision must not exceed the current revision');
   }
@@ -354,11 +370,13 @@ export class WatchHub {
     }
   }
 
+  /** Returns the watchers that stay behind because an event lacks its previous value. */
   #deliverHistory(
     events: readonly PreparedEvent[],
     { from, through, prevKv }: { readonly from: number; readonly through: number; readonly prevKv: boolean },
-  ): void {
+  ): readonly Watcher[] {
     const header = this.#makeHeader(through);
+    const unserved: Watcher[] = [];
     const groups = new Groups();
     const offered = [...this.#behind].filter(
       ({ next, shape }) => next <= through && next >= from && (prevKv || !shape.prevKv),
@@ -374,9 +392,14 @@ export class WatchHub {
       }
       const group = groups.groupOf(watcher);
       const delivery = group && deliveries.get(group);
+      if (delivery?.isCompleteFor(watcher) === false) {
+        unserved.push(watcher);
+        continue;
+      }
       if (delivery !== undefined) this.#send(watcher, delivery, header);
       watcher.next = through + 1;
     }
+    return unserved;
   }
 
   #send(watcher: Watcher, delivery: GroupDelivery, header: ResponseHeader): void {
@@ -400,11 +423,15 @@ export class WatchHub {
   }
 
   #cancelCompacted(watcher: Watcher): void {
+    this.#end(watcher, { compactRevision: this.#compactRevision });
+  }
+
+  #end(watcher: Watcher, why: { readonly compactRevision: number } | { readonly cancelReason: string }): void {
     this.#drop(watcher);
     // As in etcd, the header has revision 0, because this response implies no progress.
     const header = { ...this.#header, revision: 0 };
     const { id: watchId, stream } = watcher;
-    this.#answer(stream, { header, watchId, canceled: true, compactRevision: this.#compactRevision });
+    this.#answer(stream, { header, watchId, canceled: true, ...why });
     this.#answerProgress(watcher.stream);
   }
 
@@ -417,11 +444,11 @@ export class WatchHub {
     return lowest;
   }
 
-  #readFrom(from: number): CatchUp {
+  #read(from: number, to: number): CatchUp {
     let prevKv = false;
     for (const watcher of this.#behind) prevKv ||= watcher.shape.prevKv;
     const { catchUpRevisions: maxRevisions, catchUpBytes: maxBytes } = this.#limits;
-    return { type: 'read', from, to: this.#recent.firstRevision - 1, maxRevisions, maxBytes, prevKv };
+    return { type: 'read', from, to, maxRevisions, maxBytes, prevKv };
   }
 
   #addSynced(watcher: Watcher): void {
@@ -443,7 +470,7 @@ export class WatchHub {
     this.#removeSynced(watcher);
     watcher.next = Math.max(watcher.next, next);
     this.#addBehind(watcher);
-    this.#stall(watcher);
+    if (!watcher.stream.hasRoom) this.#stall(watcher);
   }
 
   #stall(watcher: Watcher): void {
@@ -457,6 +484,7 @@ export class WatchHub {
   }
 
   #detach(watcher: Watcher): void {
+    if (watcher.shape.prevKv) this.#withPrevious.remove(watcher);
     this.#watcherCount--;
     this.#watcherBytes -= watcherBytes(watcher.start, watcher.end);
     if (watcher.synced) {

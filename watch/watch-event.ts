@@ -3,7 +3,7 @@ import type { Event } from '../proto/gen/etcd.ts';
 /** One change as the state machine reports it: `key` is the byte string of the key inside `event.kv`. */
 export interface WatchEvent {
   readonly key: string;
-  /** `prevKv` is set if the key had a previous value that has not been compacted. */
+  /** `prevKv` is set if the key had a previous value that has not been compacted. It is empty if that was not loaded. */
   readonly event: Event;
 }
 
@@ -29,6 +29,11 @@ const EVENT_OVERHEAD_BYTES = 16;
 /** Returns the approximate encoded size of an event, including its previous value. */
 export function sizeOfEvent({ event }: WatchEvent): number {
   return (event.kv?.length ?? 0) + (event.prevKv?.length ?? 0) + EVENT_OVERHEAD_BYTES;
+}
+
+/** Reports whether an event has a previous value that is only in the backend. */
+export function lacksPrevious({ withPrevKv }: PreparedEvent): boolean {
+  return withPrevKv.prevKv?.length === 0;
 }
 
 /** Prepares both forms of an event of `revision`. */

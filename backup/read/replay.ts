@@ -1,9 +1,10 @@
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
+import { applyAlone } from '../../member/apply/entry-values.ts';
 import { decodeStateHashRow } from '../../proto/gen/command.ts';
 import type { Entry } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
-import type { EntryWrites, Machine } from '../../storage/machine/machine.ts';
+import type { EntryWrites, Machine, RevisionPair } from '../../storage/machine/machine.ts';
 import { appliedRow, META, readApplied, stateHashRow } from '../../storage/machine/rows.ts';
 import { StateHash } from '../../storage/machine/state-hash.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
@@ -27,6 +28,8 @@ export interface ReplayOptions {
    * that the chunk continues the history so far; the envelope protects the rest.
    */
   readonly hashesAll?: boolean;
+  /** Limits the values that the machine keeps in memory. By default it keeps all. */
+  readonly cacheBytes?: number;
   /** Called with the stored size of each piece that was processed. */
   readonly onBytes?: ((sizeBytes: number) => void) | undefined;
   /** Called with the size of each chunk before it is used. An error ends the replay. */
@@ -121,7 +124,7 @@ export class Replay {
     this.#recordPosition();
     const invalid = (why: string): ArchiveError =>
       new ArchiveError('DIVERGED', `the rows at ${pointText(this.mark)}, in ${this.#name}, are invalid: ${why}`);
-    const machine = await this.state.machine().catch((error: unknown) => {
+    const machine = await this.state.machine(this.#options.cacheBytes).catch((error: unknown) => {
       throw error instanceof StoreError ? invalid(error.message) : error;
     });
     const built = markOf(machine, 0);
@@ -182,8 +185,7 @@ export class Replay {
   /** Runs a command, and returns its writes. */
   async #execute(name: string, entry: Entry, next: Mark): Promise<EntryWrites> {
     const machine = this.#machine ?? (await this.machine());
-    const needs = machine.needs(entry);
-    machine.apply(entry, needs.length === 0 ? [] : await this.#oldValues(needs));
+    await applyAlone(machine, entry, (revisions) => this.#values(revisions));
     if (!isSameState(next, markOf(machine, 0))) throw this.#diverged(name, RECORDED);
     const writes = machine.lastWrites();
     if (entry.index % ARCHIVE_LIMITS.batchRows === 0) machine.takeWrites(); // frees the rows that it collected
@@ -207,8 +209,8 @@ export class Replay {
     return new ArchiveError('DIVERGED', `replaying ${name} after ${pointText(this.mark)} does not give ${expected}`);
   }
 
-  /** Returns the superseded values that a transaction reads. A replay deletes no rows, so they all exist. */
-  async #oldValues(needs: ReturnType<Machine['needs']>): Promise<readonly Uint8Array[]> {
+  /** Returns the values that a command reads. A replay deletes no rows, so they all exist. */
+  async #values(needs: readonly RevisionPair[]): Promise<readonly Uint8Array[]> {
     await this.state.flush();
     const keys = needs.map(({ main, sub }) => encodeRevisionKey(main, sub, false));
     return (await this.#options.backend.getMany('revision', keys)).map((value) => {

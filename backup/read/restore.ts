@@ -1,4 +1,6 @@
+import { assert } from '../../base/assert.ts';
 import { compareBytes, EMPTY_BYTES, utf8Bytes } from '../../base/bytes.ts';
+import type { LocalStore } from '../../member/clients/planned-reads.ts';
 import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
@@ -7,6 +9,7 @@ import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { type Archive, ORIGIN_ROW } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
 import type { Base, Point, Segment } from '../format/names.ts';
+import { ARCHIVE_LIMITS } from '../limits.ts';
 import { REPAIR_ADVICE } from '../split.ts';
 import { latestText, type Plan, planRestore, type Target } from './plan.ts';
 import { Replay, type ReplayOptions, type Stop } from './replay.ts';
@@ -15,7 +18,7 @@ import { Replay, type ReplayOptions, type Stop } from './replay.ts';
 export type OnProgress = (doneBytes: number, totalBytes: number) => void;
 
 /** The store as it was at a point of the archive. */
-export interface PastState {
+export interface PastState extends LocalStore {
   /** Answers ranges, leases and users. It holds the current values; older ones are in `backend`. */
   readonly machine: Machine;
   readonly backend: Backend;
@@ -29,7 +32,13 @@ export async function stateAt(archive: Archive, target: Target, timeline?: numbe
     const backend = await memoryBackend();
     const replay = await replayTo(plan, base, { archive, backend });
     await backend.write(replay.state.otherRows());
-    return { machine: await replay.machine(), backend, point: replay.mark };
+    const machine = await replay.machine();
+    const range: LocalStore['range'] = async (request) => {
+      const found = machine.range(request);
+      assert(found.type === 'ready', 'only the current values of a past state are read');
+      return found;
+    };
+    return { machine, range, backend, point: replay.mark };
   });
 }
 
@@ -103,7 +112,7 @@ export function restoreToken(
  */
 export async function restoreInto(plan: Plan, base: Base, options: RestoreOptions): Promise<Restored> {
   const { backend, raiseTo, dropAuth } = options;
-  const replay = await replayTo(plan, base, options);
+  const replay = await replayTo(plan, base, { ...options, cacheBytes: ARCHIVE_LIMITS.replayCacheBytes });
   const keys = replay.mark.keys ?? (await replay.machine()).size().keys;
   const last: BackendOp[] = replay.state.otherRows().filter(({ space, key }) => {
     if (space === 'meta') return compareBytes(key, META.compact) === 0;

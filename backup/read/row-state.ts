@@ -57,9 +57,10 @@ export class RowState {
   }
 
   /** Builds the state machine, as a member does when it starts. Errors: StoreError CORRUPT, DiskError. */
-  async machine(): Promise<Machine> {
+  async machine(cacheBytes = Number.POSITIVE_INFINITY): Promise<Machine> {
     await this.flush();
     const restore = beginRestore();
+    restore.limitCache(cacheBytes);
     const others = this.otherRows();
     for (const space of RESTORE_ORDER) {
       if (space === 'revision') await forEachRow(this.#backend, space, (key, value) => restore.row(space, key, value));

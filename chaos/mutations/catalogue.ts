@@ -1,4 +1,5 @@
 import { ARCHIVE_MUTATIONS } from './archive.ts';
+import { CACHE_MUTATIONS } from './cache.ts';
 import { CONSENSUS_MUTATIONS } from './consensus.ts';
 import { CONTROLLER_MUTATIONS } from './controllers.ts';
 import { DECLARED_MUTATIONS } from './declared.ts';
@@ -19,6 +20,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...CONSENSUS_MUTATIONS,
   ...DURABILITY_MUTATIONS,
   ...STORE_MUTATIONS,
+  ...CACHE_MUTATIONS,
   ...WATCH_MUTATIONS,
   ...LEASE_MUTATIONS,
   ...ARCHIVE_MUTATIONS,

@@ -111,13 +111,6 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     find: 'this.#next = numbers.next;',
     replace: 'this.#next = Math.max(1, numbers.next - 1);',
   }),
-  planted('other-values-in-a-checkpoint', {
-    story: 'values loaded later from a checkpoint differ from those that were saved',
-    profile: 'snapshots',
-    file: 'storage/mvcc/slabs.js',
-    find: 'bytes: slab.bytes.subarray(0, used)',
-    replace: 'bytes: slab.bytes.slice(0, used).reverse()',
-  }),
   planted('restored-without-users', {
     story: 'etcd #14571: users and roles of a member that restarted are not those of the others',
     profile: 'blackouts',

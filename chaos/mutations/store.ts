@@ -45,9 +45,9 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
   planted('sweep-takes-tombstones-first', {
     story: 'tombstones are deleted before the rows that they hide: a deleted key reappears after a restart',
     profile: 'slow-watchers',
-    file: 'member/background/space-reclaimer.js',
-    find: '.filter(({ key, value }) => !machine.isWanted(key, value))',
-    replace: '.filter(({ key, value }) => key.length === 17 && !machine.isWanted(key, value))',
+    file: 'member/background/sweep.js',
+    find: 'return !this.#machine.isWanted(key, value);',
+    replace: 'return key.length === 17 && !this.#machine.isWanted(key, value);',
   }),
   planted('sweep-takes-what-is-only-old', {
     story: 'a superseded row is deleted from the backend, although it can still be read',

@@ -199,7 +199,7 @@ function leasesLeft(world: World): ReadonlySet<bigint> {
 /** Reports whether any member has the key. */
 function isAnywhere(world: World, key: string): boolean {
   return world.present.some(({ running }) => {
-    const plan = running?.member.machine.range({ ...EMPTY_RANGE_REQUEST, key });
+    const plan = running?.member.machine.range({ ...EMPTY_RANGE_REQUEST, key, keysOnly: true });
     return plan?.type === 'ready' && plan.kvs.length > 0;
   });
 }

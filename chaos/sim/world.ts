@@ -1,5 +1,6 @@
+import { assert } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
-import { byteString } from '../../base/bytes.ts';
+import { byteString, EMPTY_BYTES, utf8Bytes } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { Prng } from '../../base/prng.ts';
@@ -70,7 +71,10 @@ export class World {
   /** The names of clients that are changing the membership. */
   readonly changers = new Set<string>();
   #stop: () => void = () => undefined;
-  readonly #keysAt = new Map<number, { readonly name: string; readonly digest: number }>();
+  readonly #keysAt = new Map<
+    number,
+    { readonly name: string; readonly digest: number; readonly values: (number | undefined)[] }
+  >();
   #turn = 0;
   #sampledAt = 0;
 
@@ -125,11 +129,14 @@ export class World {
   compareKeys(name: string, machine: Machine): void {
     const { revision } = machine;
     const plan = machine.range({ ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0' });
-    if (plan.type !== 'ready') return;
-    const digest = plan.kvs.reduce((crc, kv) => crc32c(kv, crc), 0);
+    if (plan.type === 'error') return;
+    // Values that a member has not cached are compared by their hashes at the end.
+    const { kvs } = plan.type === 'ready' ? plan : plan.finish(plan.revisions.map(() => EMPTY_BYTES));
+    const digest = keysOf(machine).reduce((crc, kv) => crc32c(kv, crc), 0);
+    const values = kvs.map((kv) => (kv.length === 0 ? undefined : crc32c(kv)));
     const known = this.#keysAt.get(revision);
-    if (known === undefined) this.#keysAt.set(revision, { name, digest });
-    else if (known.digest !== digest)
+    if (known === undefined) this.#keysAt.set(revision, { name, digest, values });
+    else if (known.digest !== digest || values.some((crc, i) => crc !== undefined && (known.values[i] ??= crc) !== crc))
       this.violations.push(`revision ${revision}: the keys of ${name} are not those of ${known.name}`);
   }
 
@@ -285,6 +292,8 @@ export class World {
 
   #config(name: string, initialCluster: readonly InitialMember[], state: 'new' | 'existing'): MemberConfig {
     const { tickMs, limits, watchLimits, raftLimits, foundingListenMs } = this.plan;
+    // No result may depend on these choices, so members differ in them.
+    const own = new Prng(crc32c(utf8Bytes(name), this.plan.seed));
     return {
       name,
       dataDir: `/${name}`,
@@ -296,12 +305,14 @@ export class World {
       initialClusterToken: 'sim',
       serverVersion: '3.6.0',
       checkpointsLeases: this.plan.seed % 3 === 0,
+      valueCacheBytes: own.pick(CACHE_BYTES),
       tickMs,
       limits: {
         ...limits,
         foundingListenMs,
         sweepRows: 3,
-        twoStatesBytes: this.plan.seed % 4 < 2 ? 0 : Number.POSITIVE_INFINITY,
+        checkpointEveryBytes: own.pick([0, 20_000, Number.POSITIVE_INFINITY]),
+        scrubEveryMs: this.plan.durationMs / own.pick([0.5, 4]),
         copyFromBytes: this.plan.seed % 2 === 0 ? 0 : Number.POSITIVE_INFINITY,
       },
       watchLimits: { ...watchLimits, fragmentBytes: FRAGMENT_BYTES },
@@ -387,8 +398,7 @@ export class World {
 export function contentOf(member: SimMember): string {
   const machine = member.running?.member.machine;
   if (machine === undefined) return 'down';
-  const plan = machine.range({ ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0' });
-  const kvs = plan.type === 'ready' ? plan.kvs.map((kv) => byteString(kv)) : [plan.type];
+  const kvs = keysOf(machine).map((kv) => byteString(kv));
   const leases = machine
     .leaseIds()
     .map((id) => [id.toString(16), machine.lease(id)?.keys, machine.lease(id)?.grantedTtlSeconds]);
@@ -408,6 +418,13 @@ export function contentOf(member: SimMember): string {
   });
 }
 
+/** Returns all current keys without their values. */
+function keysOf(machine: Machine): readonly Uint8Array[] {
+  const plan = machine.range({ ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0', keysOnly: true });
+  assert(plan.type === 'ready', 'the index has all keys');
+  return plan.kvs;
+}
+
 function confText({ voters, votersOutgoing, learners }: ConfState): string {
   return [voters, votersOutgoing, learners].map((ids) => ids.map((id) => id.toString(16)).join(' ')).join(' | ');
 }
@@ -415,6 +432,9 @@ function confText({ voters, votersOutgoing, learners }: ConfState): string {
 function initialMember(name: string): InitialMember {
   return { name, peerUrls: [`http://${name}:2380`] };
 }
+
+/** From no value at all to every one. */
+const CACHE_BYTES = [0, 100, 400, 2000, Number.POSITIVE_INFINITY];
 
 /** The events after which a member stops serving. */
 const ENDS: ReadonlySet<MemberEvent['type']> = new Set(['failed', 'forgotten', 'diskFull', 'fenced', 'removed']);

@@ -9,6 +9,7 @@ import { copyName, findParent } from '../../backup/mirror-lineage.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
+import { storeOf } from '../../member/clients/planned-reads.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { type Member, startMember } from '../../member/member.ts';
@@ -80,7 +81,7 @@ async function recordOrigin(member: Member, { settings, archive, clusterId }: Co
   const newest = (await archive.timelines()).at(-1);
   if (newest === undefined) return;
   const isAccepted = settings.afterTimeline === newest.number;
-  const parent = isAccepted ? newest : await findParent(archive, { machine: member.machine, clusterId });
+  const parent = isAccepted ? newest : await findParent(archive, { store: storeOf(member), clusterId });
   if (parent === undefined)
     throw new UsageError(
       `the store at the endpoints (cluster ${clusterId.toString(16)}, revision ${member.machine.revision}) shares no history with the archive: give it its own --backup-url, or make it the latest backup with --after-timeline ${newest.number}`,

@@ -167,6 +167,7 @@ function configOf(settings: Settings, urls: MemberUrls): MemberConfig {
     preVote: settings.get('pre-vote'),
     auth: authOptions(settings),
     quotaBytes: quota(settings),
+    ...(settings.get('value-cache-bytes') > 0 && { valueCacheBytes: settings.get('value-cache-bytes') }),
     watchProgressIntervalMs: progressInterval(settings),
     ...autoCompaction(settings),
     ...corruptChecks(settings),

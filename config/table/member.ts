@@ -83,6 +83,13 @@ const MEMBER = settingsSection(
       help: 'size of the live data at which writes are rejected; 0 means 2 GiB, a negative value no limit',
       default: '0',
     }),
+    'value-cache-bytes': machine({
+      type: 'integer',
+      value: 'BYTES',
+      help: 'upper bound on the memory for cached values (not in etcd); 0 means all spare memory, and on a master 128 MiB',
+      default: '0',
+      min: 0,
+    }),
     'max-request-bytes': machine({
       type: 'integer',
       value: 'BYTES',

@@ -31,6 +31,8 @@ export class BackendWriter {
   #backend: Backend;
   #machine: Machine;
   #persisted: Index;
+  /** The store's revision at `writtenIndex`. */
+  #writtenRevision: number;
   #deletes: BackendOp[] = [];
   #deletesUnderWay = false;
   #inProgress: Promise<void> | undefined;
@@ -49,12 +51,15 @@ export class BackendWriter {
   /** Cancels the pause before the next batch; undefined if there is no pause. */
   #cancelPause: (() => void) | undefined;
   #pausedSinceMs = 0;
+  /** The number of rows that `readRevisions` has returned. */
+  readRows = 0;
 
   constructor(backend: Backend, machine: Machine, options: BackendWriterOptions & { readonly persisted: Index }) {
     this.#options = options;
     this.#backend = backend;
     this.#machine = machine;
     this.#persisted = options.persisted;
+    this.#writtenRevision = machine.revision;
     this.#written = new AppliedIndex(machine.applied);
   }
 
@@ -153,29 +158,31 @@ export class BackendWriter {
   }
 
   /**
-   * Returns the rows of `pairs`, first waiting for pending writes.
-   * Errors: COMPACTED if one was compacted in the meantime; DiskError.
+   * Returns the rows of `pairs`, which the machine has named at the compact revision `plannedAt`. It first waits for
+   * those that are not written yet. Errors: COMPACTED if one was compacted in the meantime; STOPPED; DiskError.
    */
-  async readRevisions(pairs: readonly RevisionPair[]): Promise<readonly Uint8Array[]> {
-    await this.reached(this.#machine.applied);
-    await this.#replacing;
+  async readRevisions(pairs: readonly RevisionPair[], plannedAt: number): Promise<readonly Uint8Array[]> {
+    if (pairs.some(({ main }) => main > this.#writtenRevision)) await this.reached(this.#machine.applied);
+    while (this.#replacing !== undefined) await this.#replacing;
     const backend = this.#backend;
     const keys = pairs.map(({ main, sub }) => encodeRevisionKey(main, sub, false));
     const rows = await backend.getMany('revision', keys).catch((error: unknown) => {
       if (this.#backend !== backend || this.#replacing !== undefined) return undefined;
       throw this.#stopped ? new StoreError('STOPPED') : error;
     });
-    if (rows === undefined) return this.readRevisions(pairs); // a snapshot closed the backend meanwhile
+    if (rows === undefined) return this.readRevisions(pairs, plannedAt); // a snapshot closed the backend meanwhile
+    this.readRows += rows.length;
     return rows.map((row, i) => {
-      if (row === undefined) throw this.#missing(pairs[i]?.main ?? 0);
+      if (row === undefined) throw this.#missing(pairs[i]?.main ?? 0, plannedAt);
       return row;
     });
   }
 
-  /** Returns the error for a missing revision. Above the compact revision, that can only be corruption. */
-  #missing(revision: number): Error {
+  /** Returns the error for a missing revision. Unless a later compaction covers it, that can only be corruption. */
+  #missing(revision: number, plannedAt: number): Error {
     const { compactRevision } = this.#machine;
-    if (revision <= compactRevision) return new StoreError('COMPACTED', undefined, { compactRevision });
+    if (compactRevision > plannedAt && revision <= compactRevision)
+      return new StoreError('COMPACTED', undefined, { compactRevision });
     const error = new DiskError('CORRUPT', 'backend', `revision ${revision} is missing`);
     this.#options.onDamage(error);
     return error;
@@ -192,6 +199,7 @@ export class BackendWriter {
     const { machine, backend } = await load();
     this.#backend = backend;
     this.#machine = machine;
+    this.#writtenRevision = machine.revision;
     this.#deletes = [];
     this.#appliedOps = 0;
     this.#unwrittenBytes = 0;
@@ -297,7 +305,7 @@ export class BackendWriter {
 
   async #writeOnce(): Promise<void> {
     const { clock, onWritten, onFailure } = this.#options;
-    const index = this.#machine.applied;
+    const { applied: index, revision } = this.#machine;
     const ops = [...this.#machine.takeWrites(), ...this.#deletes];
     this.#deletesUnderWay = this.#deletes.length > 0;
     this.#deletes = [];
@@ -308,6 +316,7 @@ export class BackendWriter {
       this.#deletesUnderWay = false;
       this.#appliedOps -= appliedOps;
       this.#unwrittenBytes -= bytes;
+      this.#writtenRevision = revision;
       this.#settle(index);
       onWritten(clock.nowMs() - startMs);
     } catch (error) {

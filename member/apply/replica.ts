@@ -1,15 +1,19 @@
 import type { Index, Revision } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock, DiskError } from '../../io/interfaces.ts';
+import { EventType } from '../../proto/gen/etcd.ts';
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Applied, Machine } from '../../storage/machine/machine.ts';
+import type { EntryInput } from '../../storage/mvcc/loaded-values.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { AppliedIndex } from './applied-index.ts';
 import { BackendWriter } from './backend-writer.ts';
+import { EntryValues, type EntryValuesOptions } from './entry-values.ts';
+import { fetchRevisions } from './fetch.ts';
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends Omit<EntryValuesOptions, 'read'> {
   readonly clock: Clock;
   /** The last durable log index at startup. */
   readonly persisted: Index;
@@ -42,7 +46,9 @@ export class Replica {
   readonly applied: AppliedIndex;
   readonly writer: BackendWriter;
   readonly #options: ReplicaOptions;
+  readonly #valueOptions: EntryValuesOptions;
   #machine: Machine;
+  #paused: Promise<void> | undefined;
   #queue: Entry[] = [];
   #busy = false;
   #stopped = false;
@@ -57,6 +63,8 @@ export class Replica {
     this.#options = options;
     this.applied = new AppliedIndex(machine.applied);
     this.writer = new BackendWriter(backend, machine, options);
+    const read: EntryValuesOptions['read'] = (revisions) => fetchRevisions(this.writer, revisions);
+    this.#valueOptions = { read, wantsPrevious: options.wantsPrevious, fits: options.fits };
   }
 
   get machine(): Machine {
@@ -103,10 +111,23 @@ export class Replica {
     this.compact();
   }
 
-  /** Resolves when a machine without values has been replaced, which advances the applied index. Errors: STOPPED. */
-  async untilReplaced(): Promise<void> {
-    if (this.#stopped) throw new StoreError('STOPPED');
-    await this.applied.reached((this.#machine.applied + 1) as Index);
+  /** Whether the machine's index must not change now. */
+  get isPaused(): boolean {
+    return this.#paused !== undefined;
+  }
+
+  /** Runs `work` while no entry is applied and no compaction proceeds. Reads continue. Calls must not overlap. */
+  async whilePaused<T>(work: () => Promise<T>): Promise<T> {
+    let resume = (): void => undefined;
+    this.#paused = new Promise((resolve) => {
+      resume = resolve;
+    });
+    try {
+      return await work();
+    } finally {
+      this.#paused = undefined;
+      resume();
+    }
   }
 
   /** Deletes superseded revisions in small steps until none remain. */
@@ -146,32 +167,25 @@ export class Replica {
   }
 
   async #applyAll(batch: readonly Entry[]): Promise<void> {
-    for (const entry of batch) {
-      if (this.writer.isFull) {
+    const values = new EntryValues(this.#machine, this.#valueOptions);
+    for (let i = 0; i < batch.length && !this.#stopped; ) {
+      const input = this.#paused ?? (this.writer.isFull ? this.writer.waitForCapacity() : values.prepare(batch, i));
+      if (input instanceof Promise) {
         this.#report();
-        await this.writer.waitForCapacity();
-      }
-      const needs = this.#machine.needs(entry);
-      const values = needs.length === 0 ? NO_VALUES : await this.#fetch(needs);
-      if (this.#stopped) return;
-      this.#applyOne(entry, values);
+        await input;
+      } else this.#applyOne(batch[i++] as Entry, input);
     }
-    this.#report();
+    if (!this.#stopped) this.#report();
   }
 
-  async #fetch(needs: ReturnType<Machine['needs']>): Promise<readonly Uint8Array[]> {
-    this.#report();
-    return this.writer.readRevisions(needs);
-  }
-
-  #applyOne(entry: Entry, values: readonly Uint8Array[]): void {
+  #applyOne(entry: Entry, input: EntryInput): void {
     const { onApplied, onConfChange } = this.#options;
-    const applied = this.#machine.apply(entry, values);
+    const applied = this.#machine.apply(entry, input);
     this.#follower?.applied(entry);
     const change = this.#machine.confChange();
     if (change !== undefined) onConfChange(change);
     onApplied(applied, entry);
-    this.writer.applied(entry.data.length, applied.events.length);
+    this.writer.applied(Math.max(entry.data.length, writtenBytesOf(applied)), applied.events.length);
     if (applied.outcome.type === 'compact' || applied.outcome.type === 'raised') this.compact();
   }
 
@@ -207,6 +221,7 @@ export class Replica {
     await this.writer.reached(machine.applied);
     for (;;) {
       await this.writer.waitForCapacity();
+      while (this.#paused !== undefined) await this.#paused;
       if (this.#stopped || this.#machine !== machine) return isOwed;
       const ops = machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys);
       if (ops === undefined) return isOwed;
@@ -217,4 +232,9 @@ export class Replica {
   }
 }
 
-const NO_VALUES: readonly Uint8Array[] = [];
+/** Returns the size of an entry's new values. With `ignore_value`, that can far exceed the entry's own. */
+function writtenBytesOf({ events }: Applied): number {
+  let bytes = 0;
+  for (const { event } of events) if (event.type === EventType.PUT) bytes += event.kv?.length ?? 0;
+  return bytes;
+}

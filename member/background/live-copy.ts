@@ -1,35 +1,32 @@
 import { compareBytes, keyBehind } from '../../base/bytes.ts';
-import { type Clock, DiskError } from '../../io/interfaces.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendRow, Keyspace } from '../../storage/backend/backend.ts';
 import { KEYSPACES } from '../../storage/backend/keyspaces.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { BackendWriter } from '../apply/backend-writer.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import type { SweepOptions } from './sweep.ts';
 
-export interface LiveCopyOptions {
-  readonly clock: Clock;
+export interface LiveCopyOptions extends SweepOptions {
   readonly writer: BackendWriter;
   readonly backends: BackendDirectory;
-  /** Rows read at a time. */
-  readonly sweepRows: number;
-  /** The pause after each read, as a multiple of its duration. */
-  readonly restShare: number;
-  readonly isStopped: () => boolean;
+  /** Reports whether the disk still has space to go on. */
+  readonly hasSpace: () => Promise<boolean>;
 }
 
 /**
- * Replaces the backend with a copy that omits the dead rows before `to`, a key in the `revision` keyspace. Each live
+ * Replaces the backend with a copy that omits the dead rows before `to`. Each live
  * row is written once, in order, and the old database is removed as a whole after its last reader. Writes continue, and
  * wait only briefly while the last few rows are copied. A crash leaves either the old backend or the new one.
  *
  * Returns the number of omitted rows, or undefined if the copy was abandoned: the member is stopping, a snapshot
- * replaced the state, the former backend is still being read, or the copy failed or could not catch up.
+ * replaced the state, the former backend is still being read, or the copy failed, ran out of space or could not catch up.
  * Errors: DiskError if it is unknown which backend is current. The member must stop.
  */
-export async function moveToLiveCopy(to: Uint8Array, options: LiveCopyOptions): Promise<number | undefined> {
+export async function moveToLiveCopy(options: LiveCopyOptions): Promise<number | undefined> {
   const { backends, writer } = options;
-  const run = await beginCopy(to, options);
+  const run = await beginCopy(options);
   if (run === undefined) return undefined;
   const { copy } = run;
   try {
@@ -44,11 +41,11 @@ export async function moveToLiveCopy(to: Uint8Array, options: LiveCopyOptions): 
   }
 }
 
-async function beginCopy(to: Uint8Array, options: LiveCopyOptions): Promise<LiveCopy | undefined> {
+async function beginCopy(options: LiveCopyOptions): Promise<LiveCopy | undefined> {
   const source = options.writer.backend;
   try {
     const copy = await options.backends.beginCopy();
-    return copy && new LiveCopy({ source, copy, to }, options);
+    return copy && new LiveCopy({ source, copy }, options);
   } catch (error) {
     if (error instanceof DiskError) return undefined;
     throw error;
@@ -58,19 +55,15 @@ async function beginCopy(to: Uint8Array, options: LiveCopyOptions): Promise<Live
 class LiveCopy {
   readonly copy: Backend;
   readonly #source: Backend;
-  readonly #to: Uint8Array;
   readonly #options: LiveCopyOptions;
   /** Everything before this key is copied. */
   #from: Uint8Array = new Uint8Array(0);
+  #isOutOfSpace = false;
   leftBehind = 0;
 
-  constructor(
-    { source, copy, to }: { readonly source: Backend; readonly copy: Backend; readonly to: Uint8Array },
-    options: LiveCopyOptions,
-  ) {
+  constructor({ source, copy }: { readonly source: Backend; readonly copy: Backend }, options: LiveCopyOptions) {
     this.#source = source;
     this.copy = copy;
-    this.#to = to;
     this.#options = options;
   }
 
@@ -115,7 +108,7 @@ class LiveCopy {
 
   get #isGivenUp(): boolean {
     const { isStopped, writer } = this.#options;
-    return isStopped() || writer.backend !== this.#source;
+    return isStopped() || this.#isOutOfSpace || writer.backend !== this.#source;
   }
 
   get #bounds(): { readonly limit: number; readonly maxBytes: number } {
@@ -124,8 +117,8 @@ class LiveCopy {
 
   /** Copies the revisions added since the last pass and returns their size in bytes. */
   async #copyRevisions(restShare: number): Promise<number> {
-    const { clock, writer } = this.#options;
-    const view = this.#source.view();
+    const { clock, writer, to, hasSpace, onBytes } = this.#options;
+    const view = this.#source.view({ isLive: true });
     let copiedBytes = 0;
     try {
       while (!this.#isGivenUp) {
@@ -133,9 +126,9 @@ class LiveCopy {
         const rows = await view.scan('revision', { from: this.#from, ...this.#bounds });
         const last = rows.at(-1);
         if (last === undefined) break;
-        const kept = rows.filter(
-          ({ key, value }) => compareBytes(key, this.#to) >= 0 || writer.machine.isWanted(key, value),
-        );
+        const kept = rows.filter(({ key, value }) => compareBytes(key, to) >= 0 || writer.machine.isWanted(key, value));
+        this.#isOutOfSpace ||= !(await hasSpace());
+        onBytes(rows.reduce((sum, { value }) => sum + value.length, 0));
         if (kept.length > 0) await this.copy.write(putsOf('revision', kept));
         this.leftBehind += rows.length - kept.length;
         for (const { key, value } of kept) copiedBytes += key.length + value.length;

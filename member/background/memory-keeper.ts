@@ -1,17 +1,28 @@
 import type { MemoryBudget } from '../../io/memory-budget.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
+import { indexBytesOf } from '../../storage/machine/memory-size.ts';
+import type { MemberConfig } from '../config.ts';
 import { MEMORY_LIMITS } from '../limits.ts';
+import { cacheLimitOf } from '../memory-shares.ts';
 import type { MemberEvent } from '../observer.ts';
 
 export interface MemoryKeeperOptions {
   readonly budget: MemoryBudget;
+  readonly config: Pick<MemberConfig, 'valueCacheBytes'>;
   readonly machine: () => Machine;
+  /** Returns the memory that the member holds besides its machine. */
+  readonly otherBytes: () => number;
+  /** Reports whether the index must not change now. */
+  readonly isPaused: () => boolean;
   readonly onEvent: (event: MemberEvent) => void;
 }
 
 const BUSY_ADVICE = 'read in pages, send fewer large requests at once, or raise the memory limit';
 
-/** Drives the memory budget, logs what it rejects, and returns to it the memory that a compaction has freed. */
+/**
+ * Drives the memory budget, and logs what it rejects. It gives the value cache the memory that is left, and returns to
+ * the budget what a compaction has freed.
+ */
 export class MemoryKeeper {
   readonly #options: MemoryKeeperOptions;
   #reported = { rejected: 0, cutOff: 0 };
@@ -23,8 +34,16 @@ export class MemoryKeeper {
 
   tick(nowMs: number): void {
     this.#options.budget.tick(nowMs);
-    this.#repack();
+    this.sizeCache();
+    if (!this.#options.isPaused()) this.#repack();
     if (nowMs >= this.#nextReportMs) this.#report(nowMs);
+  }
+
+  sizeCache(): void {
+    const { budget, config, machine, otherBytes } = this.#options;
+    const memory = machine().memory();
+    const usedBytes = indexBytesOf(memory) + memory.spare + otherBytes() + budget.used.connections;
+    machine().limitCache(cacheLimitOf(budget.plan, config, usedBytes));
   }
 
   #repack(): void {

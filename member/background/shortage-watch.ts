@@ -1,8 +1,10 @@
 import type { MemoryBudget } from '../../io/memory-budget.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
-import { MVCC_LIMITS } from '../../storage/mvcc/limits.ts';
-import { MEMORY_LIMITS } from '../limits.ts';
+import { indexBytesOf } from '../../storage/machine/memory-size.ts';
+import { MEMBER_LIMITS, MEMORY_LIMITS } from '../limits.ts';
+import { secondIndexBytes } from '../memory-shares.ts';
 import type { MemberEvent, MemoryCause, Shortage } from '../observer.ts';
+import type { OlderMembers } from './older-members.ts';
 
 export interface ShortageWatchOptions {
   readonly minFreeDiskBytes: number;
@@ -10,13 +12,14 @@ export interface ShortageWatchOptions {
   readonly freeDiskBytes: () => Promise<number | undefined>;
   readonly budget: MemoryBudget;
   readonly machine: () => Pick<Machine, 'size' | 'memory'>;
-  /** Returns the size of the log in memory. */
-  readonly logBytes: () => number;
+  /** Returns the memory that the member holds besides its machine. */
+  readonly otherBytes: () => number;
+  readonly versions: Pick<OlderMembers, 'use' | 'dataLimitBytes'>;
   readonly onEvent: (event: MemberEvent) => void;
 }
 
-/** The disk, the memory of the live keys, or that of the whole state. */
-type Meter = 'disk' | 'keys' | 'state';
+/** The disk, the memory of the state, or the memory that a member of 0.6.0 would need. */
+type Meter = 'disk' | 'state' | 'upgrade';
 
 const ADVICE = {
   keys: 'delete keys and then compact, or raise the memory limit',
@@ -24,6 +27,7 @@ const ADVICE = {
   leases: 'revoke leases, or raise the memory limit',
   auth: 'delete users, roles or permissions, or raise the memory limit',
   connections: 'close connections and watchers, or raise the memory limit',
+  upgrade: 'upgrade, start or remove the members that may run 0.6.0 or earlier, which keep all values in memory',
 } as const satisfies Record<MemoryCause, string>;
 
 /** Measures whether this member is running out of disk space or memory. `SpaceGuard` decides what follows. */
@@ -33,6 +37,8 @@ export class ShortageWatch {
   #isMemoryLow = false;
   #nextWarningMs = 0;
   #leastFreeBytes = 0;
+  /** The bytes of entries after which the disk is measured again. */
+  #diskAllowanceBytes = Number.POSITIVE_INFINITY;
 
   constructor(options: ShortageWatchOptions) {
     this.#options = options;
@@ -57,44 +63,47 @@ export class ShortageWatch {
     return this.#short.size > (this.#short.has('disk') ? 1 : 0);
   }
 
-  /** The live data at which memory becomes short, at the present number of keys. Infinite without a limit. */
+  /** The live data at which memory becomes short, if further keys are like the present ones. Infinite without a limit. */
   get dataLimitBytes(): number {
-    const { budget, machine } = this.#options;
-    const usableBytes = (1 - MEMORY_LIMITS.shortShare) * availableForKeys(budget.plan.limitBytes);
-    const indexBytes = machine().size().keys * MEMORY_LIMITS.indexBytesPerKey;
-    return Math.max(1, Math.floor((usableBytes - indexBytes) / (1 + MVCC_LIMITS.maxDeadShare)));
+    const { budget, machine, versions } = this.#options;
+    const { liveBytes } = machine().size();
+    const memory = machine().memory();
+    const keyBytes = memory.keys + secondIndexBytes(memory, liveBytes);
+    const ownBytes = liveBytes === 0 ? Number.POSITIVE_INFINITY : (liveBytes * budget.plan.stateBytes) / keyBytes;
+    return Math.max(1, Math.floor(Math.min(ownBytes, versions.dataLimitBytes)));
   }
 
   async measureDisk(): Promise<void> {
     const { freeDiskBytes, minFreeDiskBytes } = this.#options;
-    const freeBytes = await freeDiskBytes().catch(() => undefined);
-    this.#update('disk', { freeBytes: freeBytes ?? Number.POSITIVE_INFINITY, minBytes: minFreeDiskBytes });
+    const freeBytes = (await freeDiskBytes().catch(() => undefined)) ?? Number.POSITIVE_INFINITY;
+    this.#diskAllowanceBytes = Math.max(0, freeBytes - minFreeDiskBytes) / MEMBER_LIMITS.diskBytesPerEntryByte;
+    this.#update('disk', { freeBytes, minBytes: minFreeDiskBytes });
+  }
+
+  /** Counts the bytes of an applied entry, and reports whether they may have caused a shortage of disk space. */
+  wrote(entryBytes: number): boolean {
+    this.#diskAllowanceBytes -= entryBytes;
+    return this.#diskAllowanceBytes < 0 && !this.#short.has('disk');
   }
 
   /** Reports the member's memory to the budget, and checks it. It takes constant time. */
   measureMemory(nowMs: number): void {
-    const { budget, machine, logBytes } = this.#options;
+    const { budget, machine, otherBytes, versions } = this.#options;
     const { limitBytes, stateBytes, callBytes } = budget.plan;
     this.#leastFreeBytes = limitBytes;
     if (!Number.isFinite(limitBytes)) return;
-    const { keys, history, leases, auth, spare } = machine().memory();
-    const storedBytes = keys + history + leases + auth;
-    budget.setMemberBytes(storedBytes + spare + logBytes());
-    // Connections last, so beyond half of what is kept for calls they take the place of state.
+    const memory = machine().memory();
+    const { history, leases, auth } = memory;
+    budget.setMemberBytes(indexBytesOf(memory) + memory.values + memory.spare + otherBytes());
+    // Connections last, so beyond half of what is kept for calls they count as state.
     const connections = Math.max(0, budget.used.connections - Math.round(callBytes / 2));
-    const size = machine().size();
-    const liveBytes = Math.round(size.liveBytes * (1 + MVCC_LIMITS.maxDeadShare));
-    const areKeysLow = this.#check('keys', nowMs, {
-      neededBytes: liveBytes + size.keys * MEMORY_LIMITS.indexBytesPerKey,
-      availableBytes: availableForKeys(limitBytes),
-      cause: 'keys',
-    });
+    const keys = memory.keys + secondIndexBytes(memory, machine().size().liveBytes);
     const isStateLow = this.#check('state', nowMs, {
-      neededBytes: storedBytes + connections,
+      neededBytes: keys + history + leases + auth + connections,
       availableBytes: Math.round(stateBytes / (1 - MEMORY_LIMITS.shortShare)),
       cause: causeOf({ keys, history, leases, auth, connections }),
     });
-    this.#isMemoryLow = areKeysLow || isStateLow;
+    this.#isMemoryLow = this.#check('upgrade', nowMs, { ...versions.use, cause: 'upgrade' }) || isStateLow;
   }
 
   /** Warns if the memory of a meter is low, and reports whether it is. */
@@ -138,13 +147,9 @@ export class ShortageWatch {
 
 const resourceOf = (meter: Meter): Shortage => (meter === 'disk' ? 'disk space' : 'memory');
 
-/** Returns the part of a memory limit that is for live keys. The budget keeps the rest for history and for lists. */
-const availableForKeys = (limitBytes: number): number =>
-  limitBytes - Math.min(MEMORY_LIMITS.reservedBytes, Math.round(MEMORY_LIMITS.mostReservedShare * limitBytes));
-
 /** Returns the largest part besides the live keys, which users want to keep, unless it is too small to matter. */
-function causeOf(parts: Record<MemoryCause, number>): MemoryCause {
-  let cause: MemoryCause = 'history';
+function causeOf(parts: Record<Exclude<MemoryCause, 'upgrade'>, number>): MemoryCause {
+  let cause: keyof typeof parts = 'history';
   for (const other of ['leases', 'auth', 'connections'] as const) if (parts[other] > parts[cause]) cause = other;
   return parts[cause] > MEMORY_LIMITS.shortShare * parts.keys ? cause : 'keys';
 }

@@ -77,10 +77,20 @@ export class SpaceGuard {
   }
 
   tick(): void {
-    const { clock, limits, watch } = this.#options;
+    const { clock, watch } = this.#options;
     this.measureMemory();
     // Writes can use up the rest of the memory within one interval.
-    if (this.#isChecking || (clock.nowMs() < this.#nextCheckMs && !watch.isMemoryLow)) return;
+    if (clock.nowMs() >= this.#nextCheckMs || watch.isMemoryLow) this.#startCheck();
+  }
+
+  /** Called for each applied entry, because fast writes can fill the rest of a disk within one interval. */
+  wrote(entryBytes: number): void {
+    if (this.#options.watch.wrote(entryBytes)) this.#startCheck();
+  }
+
+  #startCheck(): void {
+    const { clock, limits } = this.#options;
+    if (this.#isChecking) return;
     this.#nextCheckMs = clock.nowMs() + limits.spaceCheckMs;
     this.#isChecking = true;
     void this.#check().finally(() => {

@@ -1,16 +1,17 @@
 import type { Revision } from '../../base/brand.ts';
-import { keyBehind } from '../../base/bytes.ts';
 import { type Clock, DiskError } from '../../io/interfaces.ts';
-import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
-import type { Machine } from '../../storage/machine/machine.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { BackendWriter } from '../apply/backend-writer.ts';
 import { pause } from '../clients/deadline.ts';
 import type { MemberLimits } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import type { MemberEvent } from '../observer.ts';
+import { progressMeter } from '../progress.ts';
 import { moveToLiveCopy } from './live-copy.ts';
 import { divideRevisions } from './revision-pieces.ts';
+import { Sweep } from './sweep.ts';
 
 export interface SpaceReclaimerOptions {
   readonly clock: Clock;
@@ -19,20 +20,21 @@ export interface SpaceReclaimerOptions {
   readonly limits: Pick<MemberLimits, 'sweepRows' | 'copyFromBytes' | 'minFreeDiskBytes'>;
   /** Returns the free disk space, or undefined if the system does not report it. */
   readonly freeBytes: () => Promise<number | undefined>;
-  /** Called after the dead rows up to `revision` were deleted in bulk. */
-  readonly onSwept: (revision: Revision, swept: { readonly rows: number; readonly durationMs: number }) => void;
-  /** Called after the backend has reclaimed space up to `revision`. */
-  readonly onReclaimed: (revision: Revision, durationMs: number) => void;
+  /** Called before rows up to `revision` are deleted in place. */
+  readonly beforeSweep: (revision: Revision) => Promise<void>;
+  readonly onEvent: (event: MemberEvent) => void;
   readonly onFailure: (error: unknown) => void;
 }
+
+const ADVICE = 'enlarge the volume, or delete more keys and compact again';
 
 /**
  * Makes the backend free the space of compacted revisions. A log-structured database does that by itself only while it
  * is being written, and a store that was just emptied is often idle. Reclaiming runs only if the gain justifies
  * rewriting the rest, in pieces, and for a limited fraction of the time. Writes continue meanwhile.
  *
- * In a packed backend the dead rows still exist, so they are first found and deleted in key order. After a crash, a row
- * is therefore missing only if all earlier dead rows are too, and no key reappears because its tombstone is gone.
+ * In a packed backend the dead rows still exist. They are left out of a copy (`live-copy.ts`), or deleted in place if
+ * the backend is small or the disk has no room for a copy (`sweep.ts`).
  */
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
@@ -113,37 +115,67 @@ export class SpaceReclaimer {
 
   /** Deletes the dead rows if that is worthwhile or a caller is waiting (`isAskedFor`). */
   async #sweepIfWorth(revision: Revision, isAskedFor: boolean): Promise<void> {
-    const { clock, writer, limits, onSwept } = this.#options;
+    const { clock, writer, limits, onEvent } = this.#options;
     const { backend, machine } = writer; // read together, so that they match
     if (!backend.isPacked || this.#stopped) return;
     const to = encodeRevisionKey(revision + 1, 0, false);
-    const storedBytes = await backend.storedBytes('revision', { to });
-    if (!isAskedFor && !isWorth(storedBytes - machine.size().liveBytes, storedBytes)) return;
+    const totalBytes = await backend.storedBytes('revision', { to });
+    const isTight = !(await this.#hasRoomToRewrite(backend, to));
+    const deadBytes = totalBytes - machine.size().liveBytes;
+    const isShort = (await this.#freeBytes()) < 2 * limits.minFreeDiskBytes;
+    if (!isAskedFor && !isShort && !isWorth(deadBytes, totalBytes)) return;
     const startMs = clock.nowMs();
-    const restShare = isAskedFor ? MEMBER_LIMITS.awaitedSweepRestShare : MEMBER_LIMITS.sweepRestShare;
-    const copied = (await this.#isToBeCopied(storedBytes))
-      ? await moveToLiveCopy(to, { ...this.#options, ...limits, restShare, isStopped: () => this.#stopped })
-      : undefined;
-    const rows = copied ?? (await this.#sweep(backend, machine, { to, restShare }));
-    if (!this.#stopped) onSwept(revision, { rows, durationMs: clock.nowMs() - startMs });
+    const options = {
+      clock,
+      to,
+      sweepRows: limits.sweepRows,
+      restShare: isAskedFor || isShort ? MEMBER_LIMITS.awaitedSweepRestShare : MEMBER_LIMITS.sweepRestShare,
+      isStopped: () => this.#stopped,
+      onBytes: progressMeter(clock, (doneBytes) => onEvent({ type: 'storeSweeping', doneBytes, totalBytes })),
+    };
+    const hasSpace = async (): Promise<boolean> => (await this.#freeBytes()) > 2 * limits.minFreeDiskBytes;
+    const isCopied = !isTight && totalBytes >= limits.copyFromBytes;
+    const copied = isCopied ? await moveToLiveCopy({ ...this.#options, ...options, hasSpace }) : undefined;
+    const rows = copied ?? (await this.#sweep(new Sweep({ backend, machine }, options), revision, { to }));
+    if (!this.#stopped) onEvent({ type: 'storeSwept', revision, rows, durationMs: clock.nowMs() - startMs });
   }
 
-  /** Reports whether to copy instead of sweep. The disk needs space for both backends and for concurrent writes. */
-  async #isToBeCopied(storedBytes: number): Promise<boolean> {
-    const { limits, freeBytes } = this.#options;
-    if (storedBytes < limits.copyFromBytes) return false;
-    const free = (await freeBytes()) ?? Number.POSITIVE_INFINITY;
-    return free > storedBytes * MEMBER_LIMITS.copySpaceFactor + 2 * limits.minFreeDiskBytes;
+  /** Deletes the dead rows in place, and returns their number. */
+  async #sweep(sweep: Sweep, revision: Revision, { to }: { readonly to: Uint8Array }): Promise<number> {
+    const { writer, beforeSweep, onEvent } = this.#options;
+    await beforeSweep(revision);
+    if (await this.#hasRoomToRewrite(writer.backend, to)) await sweep.all();
+    else {
+      const neededBytes = await sweep.byExtents(() => this.#freeBytes());
+      if (neededBytes > 0) onEvent({ type: 'spaceNotReclaimed', neededBytes, advice: ADVICE });
+    }
+    return sweep.rows;
+  }
+
+  /** Reports whether the disk has space for a second copy of the rows that stay, and for concurrent writes. */
+  async #hasRoomToRewrite(backend: Backend, to: Uint8Array): Promise<boolean> {
+    const { writer, limits } = this.#options;
+    const [{ totalBytes }, laterBytes] = await Promise.all([
+      backend.size(),
+      backend.storedBytes('revision', { from: to }),
+    ]);
+    const keptBytes = Math.min(totalBytes, writer.machine.size().liveBytes + laterBytes);
+    return (await this.#freeBytes()) > keptBytes * MEMBER_LIMITS.copySpaceFactor + 2 * limits.minFreeDiskBytes;
+  }
+
+  async #freeBytes(): Promise<number> {
+    return (await this.#options.freeBytes()) ?? Number.POSITIVE_INFINITY;
   }
 
   async #reclaim(revision: Revision): Promise<void> {
-    const { clock, writer, onReclaimed } = this.#options;
+    const { clock, writer, onEvent } = this.#options;
     while (writer.isDeleting && !this.#stopped) await pause(clock, MEMBER_LIMITS.compactionPauseMs);
     if (this.#stopped) return;
     const { backend, machine } = writer;
     const range = { to: encodeRevisionKey(revision + 1, 0, false) };
     let storedBytes = await backend.storedBytes('revision', range);
     if (!isWorth(storedBytes - machine.size().liveBytes, storedBytes)) return;
+    if (!(await this.#hasRoomToRewrite(backend, range.to))) return;
     const startMs = clock.nowMs();
     let wonBytes: number;
     do {
@@ -156,13 +188,10 @@ export class SpaceReclaimer {
       wonBytes >= MEMBER_LIMITS.minReclaimBytes &&
       isWorth(storedBytes - machine.size().liveBytes, storedBytes)
     );
-    if (!this.#stopped) onReclaimed(revision, clock.nowMs() - startMs);
+    if (!this.#stopped) onEvent({ type: 'spaceReclaimed', revision, durationMs: clock.nowMs() - startMs });
   }
 
-  /**
-   * Reclaims once, in pieces sized by the sorted bytes only. Blob files do not count, as each piece rewrites a quarter
-   * of them.
-   */
+  /** Reclaims once, in pieces sized by the sorted bytes only, because one table file may refer to all blob files. */
   async #reclaimOnce(backend: Backend, revision: Revision): Promise<void> {
     const { sortedBytes } = await backend.size();
     const count = Math.ceil(sortedBytes / MEMBER_LIMITS.reclaimPieceBytes);
@@ -172,37 +201,6 @@ export class SpaceReclaimer {
       const range = { from: encodeRevisionKey(ends[i - 1] ?? 0, 0, false), to: encodeRevisionKey(end, 0, false) };
       await backend.reclaim('revision', range);
     }
-  }
-
-  /** Deletes the dead rows before `to` and returns their number. */
-  async #sweep(
-    backend: Backend,
-    machine: Machine,
-    { to, restShare }: { readonly to: Uint8Array; readonly restShare: number },
-  ): Promise<number> {
-    const { clock, limits } = this.#options;
-    const bounds = { to, limit: limits.sweepRows, maxBytes: MEMBER_LIMITS.sweepBytes };
-    const view = backend.view();
-    let count = 0;
-    try {
-      let from: Uint8Array = new Uint8Array(0);
-      while (!this.#stopped) {
-        const startMs = clock.nowMs();
-        const rows = await view.scan('revision', { from, ...bounds });
-        const last = rows.at(-1);
-        if (last === undefined) break;
-        const deletes = rows
-          .filter(({ key, value }) => !machine.isWanted(key, value))
-          .map(({ key }): BackendOp => ({ op: 'delete', space: 'revision', key }));
-        if (deletes.length > 0) await backend.write(deletes);
-        count += deletes.length;
-        from = keyBehind(last.key);
-        await pause(clock, Math.max(1, clock.nowMs() - startMs) * restShare);
-      }
-    } finally {
-      await view.close();
-    }
-    return count;
   }
 
   #release(waiting: readonly (() => void)[]): void {

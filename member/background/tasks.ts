@@ -9,17 +9,20 @@ import type { MemberConfig } from '../config.ts';
 import { FITNESS_LIMITS, MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { DiskWatch } from '../log/disk-watch.ts';
+import type { SnapshotTransfer } from '../log/snapshot-transfer.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
 import type { MemberEvent, Shortage } from '../observer.ts';
 import { hex } from '../peers/hello.ts';
 import { type Peers, resultOf } from '../peers/peers.ts';
+import type { OpenedMember } from '../start/startup.ts';
 import { walPath } from '../start/wal-place.ts';
 import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
 import { Fitness } from './fitness.ts';
 import { MemoryKeeper } from './memory-keeper.ts';
+import { OlderMembers } from './older-members.ts';
 import { ShortageWatch } from './shortage-watch.ts';
 import { Silence } from './silence.ts';
 import { SpaceGuard } from './space-guard.ts';
@@ -32,6 +35,8 @@ export interface BackgroundOptions {
   readonly raft: Pick<RaftNode, 'commit' | 'logBytesAfter'>;
   readonly disk: DiskWatch;
   readonly peers: Pick<Peers, 'traffic'>;
+  readonly opened: Pick<OpenedMember, 'wasUpgraded'>;
+  readonly snapshots: Pick<SnapshotTransfer, 'incomingBytes'>;
   readonly events: { report(event: MemberEvent): void; fence(reason: string): void };
 }
 
@@ -42,6 +47,7 @@ export interface BackgroundOptions {
 export class BackgroundTasks {
   readonly fitness: Fitness;
   readonly silence: Silence;
+  readonly olderMembers: OlderMembers;
   readonly #context: BackgroundOptions;
   readonly #stalls: StallMeter;
   readonly #member: LocalMember;
@@ -71,16 +77,28 @@ export class BackgroundTasks {
       onChange: (silent) => context.events.report({ type: 'silentPeers', peers: silent.map(hex) }),
     });
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
+    this.olderMembers = new OlderMembers(member, {
+      wasUpgraded: context.opened.wasUpgraded,
+      onEvent: (event) => context.events.report(event),
+    });
+    const otherBytes = (): number =>
+      context.raft.logBytesAfter(0 as Index) +
+      context.snapshots.incomingBytes +
+      (member.replica.writer.backend.packKeys?.memoryBytes ?? 0);
     this.#watch = new ShortageWatch({
       minFreeDiskBytes: limits.minFreeDiskBytes,
       freeDiskBytes: async () => freeDiskBytes && leastFreeBytes(config, freeDiskBytes),
       budget: member.budget,
       machine: () => member.machine,
-      logBytes: () => context.raft.logBytesAfter(0 as Index),
+      otherBytes,
+      versions: this.olderMembers,
       onEvent: (event) => context.events.report(event),
     });
     this.#memory = new MemoryKeeper({
       budget: member.budget,
+      config,
+      otherBytes,
+      isPaused: () => member.replica.isPaused,
       machine: () => member.machine,
       onEvent: (event) => context.events.report(event),
     });
@@ -131,9 +149,16 @@ export class BackgroundTasks {
     return this.#space.verdict;
   }
 
+  /** Called for each applied entry. */
+  wrote(entryBytes: number): void {
+    this.#space.wrote(entryBytes);
+  }
+
   /** Called after a batch of entries is applied. */
   applied(): void {
-    if (!this.#watch.isMemoryAmple) this.#space.measureMemory();
+    if (this.#watch.isMemoryAmple) return;
+    this.#memory.sizeCache();
+    this.#space.measureMemory();
   }
 
   /** Whether this member has stopped applying entries while its leader goes on. */
@@ -147,6 +172,7 @@ export class BackgroundTasks {
   }
 
   tick(): void {
+    this.olderMembers.tick();
     this.#space.tick();
     this.#memory.tick(this.#member.io.clock.nowMs());
     this.#format.tick();
@@ -190,6 +216,7 @@ export class BackgroundTasks {
         .then((status) => {
           metrics.roundTrip(ID, clock.nowMs() - startMs);
           this.#format.heard(ID, status);
+          this.olderMembers.heard(ID, status);
           // Every release after 0.2.0 reports its fitness.
           this.#upgraded[status.fitness === undefined ? 'delete' : 'add'](ID);
           this.fitness.heard(ID, { sent, report: status.fitness });

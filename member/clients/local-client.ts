@@ -44,7 +44,8 @@ import {
   type Rights,
 } from '../../storage/auth/authorize.ts';
 import { isFenced } from '../../storage/machine/alarms.ts';
-import type { ActiveAlarm, Outcome } from '../../storage/machine/machine.ts';
+import type { ActiveAlarm, Machine, Outcome, RangePlan, TxnPlan } from '../../storage/machine/machine.ts';
+import type { RangeResult } from '../../storage/mvcc/range.ts';
 import { isReadOnlyTxn, isSerializableTxn } from '../../storage/mvcc/txn.ts';
 import { type Accepted, Access, type RightsCheck } from '../auth/access.ts';
 import { alarmName } from '../background/tasks.ts';
@@ -54,7 +55,7 @@ import { type Deadline, deadlineOf, withDeadline } from './deadline.ts';
 import { EtcdSnapshots } from './etcd-snapshots.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { LocalWatchStream } from './local-watch.ts';
-import { readClaimed, rowsPerRead } from './old-values.ts';
+import { type PlannedRead, runRead } from './planned-reads.ts';
 import { streamRange } from './range-stream.ts';
 
 /**
@@ -73,7 +74,7 @@ export function publicClient(member: Member): KvClient {
 /**
  * Returns the client for the member's health checks. It allows linearizable reads on a learner, which does not serve
  * them but is healthy if it could. Source: etcd api/etcdhttp/health.go, which bypasses the learner check.
- * Its serializable reads do not wait for other founders or for a snapshot, which a restart would only delay.
+ * Its serializable reads do not wait for other founders, which a restart would only delay.
  */
 export function healthClient(member: Member): KvClient {
   return new LocalClient(member, new Access(member, { isOwn: true }), { isHealthCheck: true });
@@ -96,26 +97,28 @@ class LocalClient implements KvClient {
 
   async range(request: RangeRequest, options?: CallOptions): Promise<RangeResponse> {
     checkRangeRequest(request);
-    if (this.#isHealthCheck && request.serializable && !(this.#member.isFounded && this.#member.machine.hasValues))
+    if (this.#isHealthCheck && request.serializable && !this.#member.isFounded)
       return { header: this.#member.header(0), kvs: [], more: false, count: 0 };
     if (!request.serializable) await this.#barrier(options);
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
     const known = this.#access.identify(options);
     const caller = known instanceof Promise ? await known : known;
     const check: RightsCheck = (rights) => checkRange(rights, request);
+    let reservedBytes = 0;
     if (options?.memory !== undefined) {
       this.#assertMay(caller, check);
-      const turn = this.#reserve({ case: 'requestRange', requestRange: request }, options);
+      reservedBytes = this.#bytesOf({ case: 'requestRange', requestRange: request }, options);
+      const turn = reserve(reservedBytes, options);
       if (turn !== undefined) await turn;
     }
-    while (!this.#member.machine.hasValues) await this.#untilReplaced(options);
-    this.#member.assertServing();
-    this.#assertMay(caller, check);
+    const plan = (machine: Machine): RangePlan => {
+      this.#member.assertServing();
+      this.#assertMay(caller, check);
+      return machine.range(request);
+    };
+    const read = this.#read<RangeResult>({ plan, reservedBytes }, options);
     this.#member.countRange();
-    const plan = this.#member.machine.range(request);
-    if (plan.type === 'error') throw plan.error;
-    const { kvs, more, count, revision } =
-      plan.type === 'ready' ? plan : plan.finish(await this.#fetch(plan.revisions, options));
+    const { kvs, more, count, revision } = read instanceof Promise ? await read : read;
     return { header: this.#member.header(revision), kvs, more, count };
   }
 
@@ -125,7 +128,9 @@ class LocalClient implements KvClient {
 
   async put(request: PutRequest, options?: CallOptions): Promise<PutResponse> {
     checkPutRequest(request);
-    const turn = request.prevKv ? this.#reserve({ case: 'requestPut', requestPut: request }, options) : undefined;
+    const turn = request.prevKv
+      ? reserve(this.#bytesOf({ case: 'requestPut', requestPut: request }, options), options)
+      : undefined;
     if (turn !== undefined) await turn;
     const { outcome, revision } = await this.#propose({ case: 'put', put: request }, 'put', options);
     return { header: this.#member.header(revision), prevKv: outcome.prevKv };
@@ -133,7 +138,7 @@ class LocalClient implements KvClient {
 
   async deleteRange(request: DeleteRangeRequest, options?: CallOptions): Promise<DeleteRangeResponse> {
     checkDeleteRangeRequest(request);
-    const turn = this.#reserve({ case: 'requestDeleteRange', requestDeleteRange: request }, options);
+    const turn = reserve(this.#bytesOf({ case: 'requestDeleteRange', requestDeleteRange: request }, options), options);
     if (turn !== undefined) await turn;
     const { response } = await this.#outcomeOf({ case: 'deleteRange', deleteRange: request }, 'deleteRange', options);
     return { ...response, header: this.#header(response.header) };
@@ -141,9 +146,10 @@ class LocalClient implements KvClient {
 
   async txn(request: TxnRequest, options?: CallOptions): Promise<TxnResponse> {
     checkTxnRequest(request, this.#member.config.maxTxnOps);
-    const turn = this.#reserve({ case: 'requestTxn', requestTxn: request }, options);
+    const reservedBytes = this.#bytesOf({ case: 'requestTxn', requestTxn: request }, options);
+    const turn = reserve(reservedBytes, options);
     if (turn !== undefined) await turn;
-    if (isReadOnlyTxn(request)) return this.#readTxn(request, options);
+    if (isReadOnlyTxn(request)) return this.#readTxn(request, reservedBytes, options);
     const { response } = await this.#outcomeOf({ case: 'txn', txn: request }, 'txn', options);
     return { ...response, header: this.#header(response.header) };
   }
@@ -310,17 +316,17 @@ class LocalClient implements KvClient {
   /** Does nothing. Closing the client does not stop the member. */
   async close(): Promise<void> {}
 
-  async #readTxn(request: TxnRequest, options?: CallOptions): Promise<TxnResponse> {
+  async #readTxn(request: TxnRequest, reservedBytes: number, options?: CallOptions): Promise<TxnResponse> {
     if (!isSerializableTxn(request)) await this.#barrier(options);
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
     const caller = await this.#access.identify(options);
-    while (!this.#member.machine.hasValues) await this.#untilReplaced(options);
-    this.#member.assertServing();
-    const leases = { get: (id: bigint) => this.#member.machine.lease(id) };
-    this.#assertMay(caller, (rights) => checkTxn(rights, leases, request));
-    const plan = this.#member.machine.readTxn(request);
-    if (plan.type === 'error') throw plan.error;
-    const { response } = plan.type === 'ready' ? plan : plan.finish(await this.#fetch(plan.revisions, options));
+    const plan = (machine: Machine): TxnPlan => {
+      this.#member.assertServing();
+      const leases = { get: (id: bigint) => machine.lease(id) };
+      this.#assertMay(caller, (rights) => checkTxn(rights, leases, request));
+      return machine.readTxn(request);
+    };
+    const { response } = await this.#read<Extract<TxnPlan, { type: 'ready' }>>({ plan, reservedBytes }, options);
     return { ...response, header: this.#header(response.header) };
   }
 
@@ -384,28 +390,18 @@ class LocalClient implements KvClient {
     return upstream.read(deadline, ask.etcd).then((answer) => answer ?? ask.own(deadline));
   }
 
-  #untilReplaced(options: CallOptions | undefined): Promise<void> {
-    const { io, replica } = this.#member;
-    return withDeadline(io.clock, this.#member.deadline(options), replica.untilReplaced());
+  #read<T extends { readonly type: 'ready' }>(
+    { plan, reservedBytes = 0 }: PlannedRead<T>,
+    options: CallOptions | undefined,
+  ): T | Promise<T> {
+    const member = this.#member;
+    const read = runRead(member, { plan, reservedBytes, memory: options?.memory });
+    return read instanceof Promise ? withDeadline(member.io.clock, member.deadline(options), read) : read;
   }
 
-  #fetch(
-    revisions: Parameters<Member['replica']['writer']['readRevisions']>[0],
-    options?: CallOptions,
-  ): Promise<readonly Uint8Array[]> {
-    const { io, replica, budget, limits } = this.#member;
-    const read = (piece: typeof revisions): Promise<readonly Uint8Array[]> => replica.writer.readRevisions(piece);
-    const memory = options?.memory;
-    const pieceRows = rowsPerRead(budget.headroomBytes, limits.maxRequestBytes);
-    const values = memory === undefined ? read(revisions) : readClaimed(revisions, { read, memory, pieceRows });
-    return withDeadline(io.clock, this.#member.deadline(options), values);
-  }
-
-  /** Claims the memory of an operation's response, if the caller counts it. See MemoryClaim.reserve. */
-  #reserve(request: RequestOp['request'], options: CallOptions | undefined): Promise<void> | undefined {
-    if (options?.memory === undefined) return undefined;
-    const bytes = this.#member.machine.responseBytes({ request });
-    return bytes === 0 ? undefined : options.memory.reserve('responses', bytes);
+  /** Returns the memory of an operation and its response, if the caller counts it. */
+  #bytesOf(request: RequestOp['request'], options: CallOptions | undefined): number {
+    return options?.memory === undefined ? 0 : this.#member.machine.responseBytes({ request });
   }
 
   #header(header: ResponseHeader | undefined): ResponseHeader {
@@ -416,6 +412,11 @@ class LocalClient implements KvClient {
   #assertVoter(): void {
     if (this.#member.isLearner && !this.#isHealthCheck) throw new StoreError('LEARNER_UNSUPPORTED');
   }
+}
+
+/** Claims the memory of a response. See MemoryClaim.reserve. */
+function reserve(bytes: number, options: CallOptions | undefined): Promise<void> | undefined {
+  return bytes === 0 ? undefined : options?.memory?.reserve('responses', bytes);
 }
 
 /** Formats an alarm as etcd's Status does: in protobuf text format, including the trailing space. */

@@ -1,27 +1,24 @@
 import type { Revision } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/interfaces.ts';
+import { type Clock, DiskError } from '../../io/interfaces.ts';
 import type { Claim, MemoryBudget } from '../../io/memory-budget.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../proto/gen/etcd.ts';
-import type { Applied, HistoryRow } from '../../storage/machine/machine.ts';
+import type { Applied } from '../../storage/machine/machine.ts';
 import type { CatchUp, WatchHub } from '../../watch/hub.ts';
 import type { HubStream } from '../../watch/hub-stream.ts';
-import type { RevisionEvents, WatchEvent } from '../../watch/watch-event.ts';
 import { watcherBytes } from '../../watch/watcher.ts';
 import type { Replica } from '../apply/replica.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { pause } from './deadline.ts';
-import { detached, rowsPerRead } from './old-values.ts';
+import { readHistory } from './history-reader.ts';
 
-/** Events that are read from the backend at a time. */
-const HISTORY_ROWS_PER_READ = 256;
+const TOO_LARGE = "etcdserver: the previous values of one revision are too large for the member's memory";
 
 export interface WatchServiceOptions {
   readonly clock: Clock;
   readonly hub: WatchHub;
   readonly replica: Replica;
   readonly budget: MemoryBudget;
-  readonly maxRequestBytes: number;
   readonly progressIntervalMs: number;
   /** Returns a random number in [0, 1), so that streams are not all notified at once. */
   readonly jitter: () => number;
@@ -161,79 +158,35 @@ export class WatchService {
       const step = this.#hub.catchUp();
       if (step.type === 'idle' || this.#stopped) return;
       // Without memory for more history, the next tick tries again.
-      if (step.type === 'read' && !this.#options.budget.fits('responses', step.maxBytes)) return;
-      if (step.type === 'read') await this.#serve(step);
+      if (step.type === 'read' && !(await this.#serve(step))) return;
       for (const stream of this.#hub.takeReady()) this.#wake.get(stream)?.();
       await pause(this.#options.clock, MEMBER_LIMITS.catchUpPauseMs);
     }
   }
 
-  async #serve(step: Extract<CatchUp, { type: 'read' }>): Promise<void> {
-    const { machine } = this.#options.replica;
+  /** Serves one step, and reports whether there was memory for it. */
+  async #serve(step: Extract<CatchUp, { type: 'read' }>): Promise<boolean> {
+    const { replica, budget } = this.#options;
+    const { from, to, maxRevisions, maxBytes, prevKv } = step;
+    if (!budget.fits('responses', maxBytes)) return false;
+    const wantsPrevious = (key: string): boolean => prevKv && this.#hub.wantsPrevious?.(key) === true;
     try {
-      // The hub asks again, for the history of the new machine.
-      if (!machine.hasValues) return await this.#options.replica.untilReplaced();
-      const rows = machine.history(step.from as Revision, step.to as Revision, step.maxRevisions);
-      const { batches, through } = await this.#readHistory(rows, step);
-      this.#hub.compacted(this.#options.replica.machine.compactRevision);
-      this.#hub.supply(batches, { from: step.from, through, prevKv: step.prevKv });
+      const rows = replica.machine.history(from as Revision, to as Revision, maxRevisions);
+      const options = { writer: replica.writer, budget, maxBytes, wantsPrevious };
+      const { batches, isTooLarge } = await readHistory(rows, options);
+      const last = batches.at(-1)?.revision;
+      if (last === undefined && rows.length > 0) return false;
+      const isAll = last === rows.at(-1)?.main && batches.length < maxRevisions;
+      this.#hub.compacted(replica.machine.compactRevision);
+      const through = isAll ? to : (last ?? to);
+      this.#hub.supply(batches, { from, through, prevKv, ...(isTooLarge && { tooLarge: TOO_LARGE }) });
     } catch (error) {
       // After COMPACTED, the hub cancels the watchers that still need this history. Any other error means that the
-      // member is stopping.
-      if (!(error instanceof StoreError)) throw error;
-      if (error.code === 'COMPACTED') this.#hub.compacted(this.#options.replica.machine.compactRevision);
+      // member is stopping, or is fenced for a damaged row.
+      if (!(error instanceof StoreError || (error instanceof DiskError && error.code === 'CORRUPT'))) throw error;
+      if (error.code === 'COMPACTED') this.#hub.compacted(replica.machine.compactRevision);
       else this.#stopped = true;
     }
+    return true;
   }
-
-  /** Reads whole revisions in order until `maxBytes` is exceeded, and at least one. */
-  async #readHistory(
-    rows: readonly HistoryRow[],
-    step: Extract<CatchUp, { type: 'read' }>,
-  ): Promise<{ readonly batches: readonly RevisionEvents[]; readonly through: number }> {
-    const batches: { readonly revision: number; readonly events: WatchEvent[] }[] = [];
-    const { budget, maxRequestBytes } = this.#options;
-    const pieceRows = Math.min(HISTORY_ROWS_PER_READ, rowsPerRead(budget.headroomBytes, maxRequestBytes));
-    let bytes = 0;
-    for (let at = 0; at < rows.length; ) {
-      const end = endOfRevision(rows, Math.min(rows.length, at + pieceRows));
-      for (const { revision, event } of await this.#events(rows.slice(at, end), step.prevKv)) {
-        const batch = batches.at(-1);
-        if (batch?.revision === revision) batch.events.push(event);
-        else batches.push({ revision, events: [event] });
-        bytes += (event.event.kv?.length ?? 0) + (event.event.prevKv?.length ?? 0);
-      }
-      at = end;
-      if (bytes > step.maxBytes && at < rows.length) return { batches, through: rows[at - 1]?.main ?? step.from };
-    }
-    const isCut = batches.length >= step.maxRevisions;
-    return { batches, through: isCut ? (batches.at(-1)?.revision ?? step.to) : step.to };
-  }
-
-  async #events(
-    rows: readonly HistoryRow[],
-    prevKv: boolean,
-  ): Promise<readonly { readonly revision: number; readonly event: WatchEvent }[]> {
-    const { writer } = this.#options.replica;
-    const missing = rows.flatMap((row) => [
-      ...(row.kv === undefined ? [row] : []),
-      ...(prevKv && row.prev ? [row.prev] : []),
-    ]);
-    const values = missing.length === 0 ? [] : (await writer.readRevisions(missing)).map(detached);
-    let next = 0;
-    return rows.map((row) => {
-      const kv = row.kv ?? values[next++];
-      const previous = prevKv && row.prev !== undefined ? values[next++] : undefined;
-      return {
-        revision: row.main,
-        event: { key: row.key, event: { type: row.tombstone ? 1 : 0, kv, prevKv: previous } },
-      };
-    });
-  }
-}
-
-/** Advances `end` to the next revision boundary. */
-function endOfRevision(rows: readonly HistoryRow[], end: number): number {
-  while (end < rows.length && rows[end]?.main === rows[end - 1]?.main) end++;
-  return end;
 }

@@ -1,12 +1,13 @@
 import type { Backend, BackendOp, Keyspace } from '../../storage/backend/backend.ts';
 import type { Machine, MachineRestore } from '../../storage/machine/machine.ts';
 import { RESTORE_ORDER } from '../../storage/machine/machine.ts';
+import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { IncomingBackend } from '../../storage/snapshots/incoming-backend.ts';
 import type { SnapshotTarget } from '../../storage/snapshots/sink.ts';
 import type { MemberConfig } from '../config.ts';
-import { machineOptions, restoreMachine } from '../start/restore-machine.ts';
+import { machineOptions } from '../start/restore-machine.ts';
 
 type Put = Extract<BackendOp, { op: 'put' }>;
 
@@ -14,32 +15,35 @@ type Put = Extract<BackendOp, { op: 'put' }>;
 const LAST_SPACES: readonly Keyspace[] = ['revision', 'auth'];
 
 export interface IncomingStateOptions extends Pick<MemberConfig, 'format'> {
-  /** Frees the memory of the current machine. If set, the new machine is built only after that, from the backend. */
-  readonly freeMemory: (() => void) | undefined;
+  /** The limit of the new machine's cache. */
+  readonly cacheBytes: number;
 }
 
-/** Builds the backend of a snapshot while it arrives and, if memory allows, its machine, so that nothing is read twice. */
+/** Builds the backend and the machine of a snapshot while it arrives, so that nothing is read twice. */
 export class IncomingState implements SnapshotTarget {
   readonly #backend: IncomingBackend;
   readonly #restore: MachineRestore;
-  readonly #options: IncomingStateOptions;
   /** Rows buffered because the machine needs them in a different order than the snapshot's. */
   #first: Put[] | undefined = [];
 
   private constructor(backend: IncomingBackend, options: IncomingStateOptions) {
     this.#backend = backend;
-    this.#options = options;
     this.#restore = beginRestore(machineOptions(options));
+    this.#restore.limitCache(options.cacheBytes);
   }
 
   static async begin(backends: BackendDirectory, options: IncomingStateOptions): Promise<IncomingState> {
     return new IncomingState(await backends.beginIncoming(), options);
   }
 
+  get memoryBytes(): number {
+    const memory = this.#restore.memory();
+    return indexBytesOf(memory) + memory.values;
+  }
+
   /** Errors: StoreError CORRUPT for a row that this version does not know; DiskError. */
   async write(rows: readonly BackendOp[]): Promise<void> {
     const written = this.#backend.write(rows);
-    if (this.#options.freeMemory !== undefined) return written;
     try {
       for (const row of rows) if (row.op === 'put') this.#take(row);
     } finally {
@@ -53,13 +57,7 @@ export class IncomingState implements SnapshotTarget {
 
   /** Makes the new backend current and returns it with its machine. */
   async install(backends: BackendDirectory): Promise<{ readonly machine: Machine; readonly backend: Backend }> {
-    const { freeMemory } = this.#options;
     try {
-      if (freeMemory !== undefined) {
-        const backend = await backends.install(this.#backend);
-        freeMemory();
-        return { machine: (await restoreMachine(backend, this.#options)).machine, backend };
-      }
       this.#takeFirst();
       const machine = this.#restore.finish();
       return { machine, backend: await backends.install(this.#backend) };

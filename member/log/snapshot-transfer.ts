@@ -1,6 +1,7 @@
 import type { Index } from '../../base/brand.ts';
+import { sizeText } from '../../base/size-text.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, Disk } from '../../io/interfaces.ts';
+import { type Clock, type Disk, DiskError } from '../../io/interfaces.ts';
 import type { RaftNode, Ready, SnapshotMeta } from '../../raft/types.ts';
 import type { BackendView } from '../../storage/backend/backend.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
@@ -12,6 +13,7 @@ import { openSnapshotSource, type SnapshotSource } from '../../storage/snapshots
 import type { Replica } from '../apply/replica.ts';
 import type { CheckedSnapshot } from '../driver.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import { progressMeter } from '../progress.ts';
 import { IncomingState } from './incoming-state.ts';
 
 export interface SnapshotTransferOptions {
@@ -23,9 +25,11 @@ export interface SnapshotTransferOptions {
   readonly format: number;
   readonly backends: BackendDirectory;
   readonly replica: Replica;
-  /** See MEMBER_LIMITS. */
-  readonly twoStatesBytes: number;
-  readonly collectGarbage: (() => void) | undefined;
+  /** See IncomingStateOptions. */
+  readonly cacheBytes: number;
+  /** Returns the disk space that the file of an outgoing snapshot may take. */
+  readonly spareDiskBytes: () => Promise<number>;
+  readonly onProgress: (index: number, doneBytes: number) => void;
   /** Reports whether the log continues from this index. */
   readonly isInLog: (index: Index) => boolean;
   /** Called when a received snapshot is rejected. */
@@ -51,6 +55,9 @@ const NEWEST = 0 as Index;
 export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
   readonly #sink: SnapshotSink<IncomingState>;
+  /** The state that is being received or waits to be installed. */
+  #state: IncomingState | undefined;
+  #onBytes: (bytes: number) => void = () => undefined;
   /** A verified snapshot that is not installed yet. */
   #received: ReceivedSnapshot<IncomingState> | undefined;
   /** The error with which the incoming snapshot will be rejected after its last chunk. */
@@ -68,14 +75,16 @@ export class SnapshotTransfer {
     this.#sink = new SnapshotSink({ clusterId, begin: () => this.#beginIncoming() });
   }
 
-  #beginIncoming(): Promise<IncomingState> {
-    const { backends, format, replica, twoStatesBytes, collectGarbage } = this.#options;
-    const freeMemory = (): void => {
-      replica.machine.discardValues();
-      collectGarbage?.();
-    };
-    const isLarge = replica.machine.size().liveBytes > twoStatesBytes;
-    return IncomingState.begin(backends, { format, freeMemory: isLarge ? freeMemory : undefined });
+  /** The memory of the state that is being received. */
+  get incomingBytes(): number {
+    return this.#state?.memoryBytes ?? 0;
+  }
+
+  async #beginIncoming(): Promise<IncomingState> {
+    const { backends, clock, onProgress } = this.#options;
+    this.#onBytes = progressMeter(clock, (doneBytes) => onProgress(this.#sink.meta?.index ?? 0, doneBytes));
+    this.#state = await IncomingState.begin(backends, this.#options);
+    return this.#state;
   }
 
   /** Stores received chunks, and verifies the snapshot after the last one. Errors: DiskError. */
@@ -109,6 +118,7 @@ export class SnapshotTransfer {
     try {
       if (chunk.offset === 0) await this.#forget();
       await this.#sink.write(chunk);
+      this.#onBytes(chunk.data.length);
       if (!chunk.done) return undefined;
       this.#received = await this.#sink.finish();
       return { meta: chunk.meta, isWhole: true };
@@ -124,6 +134,7 @@ export class SnapshotTransfer {
   /** Discards the incoming snapshot. There can be only one. */
   async #forget(): Promise<void> {
     this.#refusal = undefined;
+    this.#state = undefined;
     const received = this.#received;
     this.#received = undefined;
     await received?.target.abandon();
@@ -138,6 +149,7 @@ export class SnapshotTransfer {
     this.#received = undefined;
     const { backends, replica } = this.#options;
     await replica.replace(() => received.target.install(backends));
+    if (this.#state === received.target) this.#state = undefined;
     await this.#closeSource();
   }
 
@@ -205,7 +217,11 @@ export class SnapshotTransfer {
   }
 
   async #make(): Promise<SnapshotSource> {
-    const { disk, dir, clusterId, replica } = this.#options;
+    const { disk, dir, clusterId, replica, spareDiskBytes } = this.#options;
+    const [{ liveBytes }, spareBytes] = await Promise.all([replica.writer.size(), spareDiskBytes()]);
+    // A full disk would stop the leader too.
+    if (liveBytes > Math.max(0, spareBytes))
+      throw new DiskError('NO_SPACE', dir, `the snapshot needs ${sizeText(liveBytes)} of free disk space`);
     const view = replica.writer.backend.view();
     const meta = await metaOf(view).catch(async (error: unknown) => {
       await view.close();

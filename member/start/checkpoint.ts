@@ -1,119 +1,136 @@
 import { crc32 } from 'node:zlib';
 import { allocateBytes, utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import type { Disk, DiskFile } from '../../io/interfaces.ts';
-import type { Checkpoint, CheckpointOf, StoredBlock } from '../../storage/machine/machine.ts';
+import type { CheckpointOf } from '../../storage/machine/machine.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { MemberMetadata } from './metadata.ts';
-import { StoredValues } from './stored-values.ts';
 
 /**
- * A checkpoint is the in-memory state as a file. A member writes it when it stops, and the next start reads it instead
- * of all backend rows. It is only an optimization: if it is missing, damaged, from another member, or at another
- * applied index than the backend, the rows are read. The file has the blocks (head and values, in native byte order), a
- * JSON table of contents, and a three-word footer: the table's length, its CRC-32, and a magic number.
+ * A checkpoint is the index as a file, from which a start continues with the later rows. It is only an optimization: if
+ * it is missing, damaged or of another backend, all rows are read. The file has the blocks in native byte order, a JSON
+ * table of contents, and a three-word footer: the table's length, its CRC-32, and a magic number. The last block has
+ * the keys of the packs. Releases up to 0.6.0 delete the file when they start, so it never outlives their changes.
  */
 
 /** The magic number. It also detects a file written with another byte order. */
 const MARK = 0x4b434b31;
 const FOOT_BYTES = 12;
-const FORMAT = 3;
+const FORMAT = 4;
+
+/** The backend whose rows a checkpoint indexes. */
+export interface CheckpointOwner extends MemberMetadata {
+  readonly backendNumber: number;
+}
 
 interface Contents extends CheckpointOf {
   readonly format: number;
-  readonly clusterId: string;
-  readonly memberId: string;
-  /** For each block: size and CRC-32 of the head, then of the values. */
-  readonly blocks: readonly (readonly [number, number, number, number])[];
+  readonly owner: string;
+  /** The size and CRC-32 of each block. */
+  readonly blocks: readonly (readonly [number, number])[];
 }
 
-/** A verified checkpoint. Its file is already unlinked, and its values are read from it on demand. */
+/** A verified checkpoint. */
 export interface FoundCheckpoint {
   readonly of: CheckpointOf;
-  readonly blocks: readonly StoredBlock[];
-  /** The caller must close this if it does not use the blocks. */
-  readonly values: StoredValues;
-  isOf(member: MemberMetadata): boolean;
+  readonly packKeys: Uint8Array;
+  readonly blocks: readonly Uint8Array[];
+  isOf(owner: CheckpointOwner): boolean;
 }
 
 const pathOf = (dataDir: string): string => `${dataDir}/checkpoint`;
+const scratchOf = (dataDir: string): string => `${pathOf(dataDir)}.new`;
+const nameOf = ({ clusterId, memberId, backendNumber }: CheckpointOwner): string =>
+  `${clusterId.toString(16)}/${memberId.toString(16)}/${backendNumber}`;
 
-/**
- * Durably writes a checkpoint, or abandons it if `isLate` returns true first. No partial file remains. Errors:
- * DiskError.
- */
-export async function writeCheckpoint(
-  disk: Disk,
-  dataDir: string,
-  identity: MemberMetadata,
-  { checkpoint, isLate }: { readonly checkpoint: Checkpoint; readonly isLate: () => boolean },
-): Promise<void> {
-  const scratch = `${pathOf(dataDir)}.new`;
-  await disk.removeTree(scratch);
-  let isWhole = false;
-  try {
-    const file = await disk.open(scratch, 'create');
-    try {
-      isWhole = await writeAll(file, identity, { checkpoint, isLate });
-    } finally {
-      await file.close();
-    }
-  } finally {
-    if (!isWhole) await disk.removeTree(scratch);
+/** A checkpoint that is being written. Its methods fail with DiskError. Call `close` in any case. */
+export class CheckpointFile {
+  readonly #disk: Disk;
+  readonly #dataDir: string;
+  readonly #file: DiskFile;
+  readonly #table: Contents['blocks'][number][] = [];
+  readonly #writes: Promise<void>[] = [];
+  sizeBytes = 0;
+
+  private constructor(disk: Disk, dataDir: string, file: DiskFile) {
+    this.#disk = disk;
+    this.#dataDir = dataDir;
+    this.#file = file;
   }
-  if (!isWhole) return;
-  await disk.rename(scratch, pathOf(dataDir));
+
+  static async create(disk: Disk, dataDir: string): Promise<CheckpointFile> {
+    await disk.removeTree(scratchOf(dataDir));
+    return new CheckpointFile(disk, dataDir, await disk.open(scratchOf(dataDir), 'create'));
+  }
+
+  /** Starts writing a block, and resolves when the next may follow. */
+  async add(block: Uint8Array): Promise<void> {
+    this.#table.push([block.length, crc32(block)]);
+    const written = this.#file.write(this.sizeBytes, [block]);
+    written.catch(() => undefined); // awaited later
+    this.sizeBytes += block.length;
+    if (this.#writes.push(written) >= MEMBER_LIMITS.checkpointBlocksAtOnce) await this.#writes.shift();
+  }
+
+  /** Durably replaces the previous checkpoint. */
+  async commit(
+    owner: CheckpointOwner,
+    { applied, appliedTerm, revision, compactRevision }: CheckpointOf,
+  ): Promise<void> {
+    await Promise.all(this.#writes);
+    const of = { applied, appliedTerm, revision, compactRevision };
+    const contents = utf8Bytes(
+      JSON.stringify({ format: FORMAT, owner: nameOf(owner), ...of, blocks: this.#table } satisfies Contents),
+    );
+    await this.#file.write(this.sizeBytes, [
+      contents,
+      new Uint8Array(Uint32Array.of(contents.length, crc32(contents), MARK).buffer),
+    ]);
+    await this.#file.sync();
+    await this.#file.close();
+    await this.#disk.rename(scratchOf(this.#dataDir), pathOf(this.#dataDir));
+    await this.#disk.syncDirectory(this.#dataDir);
+  }
+
+  /** Removes the file unless it was committed. The next start removes what this cannot. */
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#writes);
+    await this.#file.close().catch(() => undefined);
+    await this.#disk.removeTree(scratchOf(this.#dataDir)).catch(() => undefined);
+  }
+}
+
+/** Durably removes the checkpoint, if there is one. Errors: DiskError. */
+export async function removeCheckpoint(disk: Disk, dataDir: string): Promise<void> {
+  if (await disk.exists(pathOf(dataDir))) await disk.remove(pathOf(dataDir));
+  // A killed process may have removed or replaced it without a sync.
   await disk.syncDirectory(dataDir);
 }
 
-async function writeAll(
-  file: DiskFile,
-  { clusterId, memberId }: MemberMetadata,
-  { checkpoint, isLate }: { readonly checkpoint: Checkpoint; readonly isLate: () => boolean },
-): Promise<boolean> {
-  const { blocks, ...of } = checkpoint;
-  const table: Contents['blocks'][number][] = [];
-  let at = 0;
-  for (const { head, values } of blocks) {
-    if (isLate()) return false;
-    table.push([head.length, crc32(head), values.length, crc32(values)]);
-    await file.write(at, [head, values]);
-    at += head.length + values.length;
-  }
-  const ids = { clusterId: clusterId.toString(16), memberId: memberId.toString(16) };
-  const contents = utf8Bytes(JSON.stringify({ format: FORMAT, ...ids, ...of, blocks: table } satisfies Contents));
-  await file.write(at, [contents, new Uint8Array(Uint32Array.of(contents.length, crc32(contents), MARK).buffer)]);
-  await file.sync();
-  return true;
-}
-
-/**
- * Opens and unlinks the checkpoint, so that a later start never finds one from before this run. Returns undefined if
- * there is no intact checkpoint. Errors: DiskError if it cannot be removed.
- */
-export async function takeCheckpoint(disk: Disk, dataDir: string): Promise<FoundCheckpoint | undefined> {
-  const path = pathOf(dataDir);
-  await disk.removeTree(`${path}.new`);
-  if (!(await disk.exists(path))) return undefined;
-  const file = await disk.open(path, 'read');
-  let found: FoundCheckpoint | undefined;
+/** Returns the checkpoint, or undefined if there is no intact one of at most `maxBytes`. Errors: DiskError. */
+export async function readCheckpoint(
+  disk: Disk,
+  dataDir: string,
+  maxBytes: number,
+): Promise<FoundCheckpoint | undefined> {
+  await disk.removeTree(scratchOf(dataDir));
+  if (!(await disk.exists(pathOf(dataDir)))) return undefined;
+  // After a power failure, an earlier checkpoint must not take the place of the one that this run relies on.
+  await disk.syncDirectory(dataDir);
+  const file = await disk.open(pathOf(dataDir), 'read');
   try {
-    await disk.remove(path);
-    await disk.syncDirectory(dataDir);
-    found = await readAll(file, path).catch(() => undefined);
-    return found;
+    return (await file.size()) > maxBytes ? undefined : await readAll(file);
+  } catch {
+    return undefined;
   } finally {
-    if (found === undefined) await file.close();
+    await file.close();
   }
 }
 
-async function readAll(file: DiskFile, path: string): Promise<FoundCheckpoint | undefined> {
+async function readAll(file: DiskFile): Promise<FoundCheckpoint | undefined> {
   const contents = await readContents(file);
-  if (contents === undefined) return undefined;
-  const values = new StoredValues(file, path);
-  const blocks = await readBlocks(file, contents, values);
-  const isOf = ({ clusterId, memberId }: MemberMetadata): boolean =>
-    contents.clusterId === clusterId.toString(16) && contents.memberId === memberId.toString(16);
-  return blocks && { of: contents, blocks, values, isOf };
+  const blocks = [...((contents && (await readBlocks(file, contents))) ?? [])];
+  const packKeys = blocks.pop();
+  return contents && packKeys && { of: contents, packKeys, blocks, isOf: (owner) => contents.owner === nameOf(owner) };
 }
 
 async function readContents(file: DiskFile): Promise<Contents | undefined> {
@@ -129,35 +146,21 @@ async function readContents(file: DiskFile): Promise<Contents | undefined> {
   return contents.format === FORMAT ? contents : undefined;
 }
 
-/**
- * Reads the blocks, or returns undefined if one is damaged. Values are only verified, in a few reused buffers, which
- * keeps this fast.
- */
-async function readBlocks(
-  file: DiskFile,
-  { blocks }: Contents,
-  values: StoredValues,
-): Promise<readonly StoredBlock[] | undefined> {
-  const found: StoredBlock[] = [];
-  let next = 0;
+/** Reads the blocks, or returns undefined if one is damaged. */
+async function readBlocks(file: DiskFile, { blocks }: Contents): Promise<readonly Uint8Array[] | undefined> {
+  const found: Uint8Array[] = [];
   let at = 0;
   let isWhole = true;
   const reader = async (): Promise<void> => {
-    let scratch = allocateBytes(0);
-    while (isWhole && next < blocks.length) {
-      const i = next++;
-      const [headBytes, headChecksum, valuesBytes, valuesChecksum] = blocks[i] as Contents['blocks'][number];
-      const start = at;
-      at += headBytes + valuesBytes;
-      if (scratch.length < valuesBytes) scratch = allocateBytes(valuesBytes);
-      const head = allocateBytes(headBytes);
-      const seen = scratch.subarray(0, valuesBytes);
-      await file.readInto(start, head);
-      await file.readInto(start + headBytes, seen);
-      isWhole &&= crc32(head) === headChecksum && crc32(seen) === valuesChecksum;
-      found[i] = { head, values: values.piece(start + headBytes, valuesBytes, valuesChecksum) };
+    while (isWhole && found.length < blocks.length) {
+      const [sizeBytes, checksum] = blocks[found.length] as Contents['blocks'][number];
+      const block = allocateBytes(sizeBytes);
+      found.push(block);
+      at += sizeBytes;
+      await file.readInto(at - sizeBytes, block);
+      if (crc32(block) !== checksum) isWhole = false;
     }
   };
-  await Promise.all(Array.from({ length: MEMBER_LIMITS.checkpointReaders }, reader));
-  return isWhole ? found : undefined;
+  const results = await Promise.allSettled(Array.from({ length: MEMBER_LIMITS.checkpointBlocksAtOnce }, reader));
+  return isWhole && results.every(({ status }) => status === 'fulfilled') ? found : undefined;
 }

@@ -6,9 +6,10 @@ import type { CommandBody } from '../../proto/command-rules.ts';
 import { decodeConfChange, encodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, Entry, RaftState } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
-import type { Machine } from '../../storage/machine/machine.ts';
+import type { Machine, RevisionPair } from '../../storage/machine/machine.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import type { Wal } from '../../storage/wal/wal.ts';
+import { applyAlone } from '../apply/entry-values.ts';
 
 /** The stored state from which a member forces a new cluster. */
 interface Stored {
@@ -39,7 +40,7 @@ export async function forceNewCluster(stored: Stored): Promise<RaftState> {
   // Write the log first, because the backend must never be ahead of it.
   await wal.append({ hardState: { ...hardState, commit } }, { sync: true });
   for (const entry of committed.filter(({ index }) => index > machine.applied)) {
-    machine.apply(entry, await valuesFor(entry, machine, backend));
+    await applyAlone(machine, entry, (revisions) => readRows(backend, revisions));
     await backend.write(machine.takeWrites());
   }
   if (nextStep(machine, self) !== undefined) await stored.recordFork(machine.revision);
@@ -49,7 +50,7 @@ export async function forceNewCluster(stored: Stored): Promise<RaftState> {
     if (next === undefined) break;
     const index = (machine.applied + 1) as Index;
     const entry: Entry = { index, term: hardState.term, type: 'conf', data: encodeConfChange(next) };
-    machine.apply(entry, []);
+    machine.apply(entry);
     if (forced.push(entry) > MAX_STEPS) throw new StoreError('INTERNAL', 'the other members cannot be removed');
   }
   const state = { ...hardState, commit: machine.applied };
@@ -86,12 +87,11 @@ function change(step: ConfChange['changes'][number], body: CommandBody): ConfCha
   return { transition: 'auto', changes: [step], context: encodeLogCommand(0n, body) };
 }
 
-/** Fetches the old values that an entry needs. They are in the backend, since all earlier entries are written. */
-async function valuesFor(entry: Entry, machine: Machine, backend: Backend): Promise<readonly Uint8Array[]> {
-  const keys = machine.needs(entry).map(({ main, sub }) => encodeRevisionKey(main, sub, false));
-  const rows = keys.length === 0 ? [] : await backend.getMany('revision', keys);
-  return rows.map((row) => {
-    if (row === undefined) throw new StoreError('CORRUPT', `a value that entry ${entry.index} needs is gone`);
+/** Reads values that an entry needs. They are in the backend, since all earlier entries are written. */
+async function readRows(backend: Backend, revisions: readonly RevisionPair[]): Promise<readonly Uint8Array[]> {
+  const keys = revisions.map(({ main, sub }) => encodeRevisionKey(main, sub, false));
+  return (await backend.getMany('revision', keys)).map((row, i) => {
+    if (row === undefined) throw new StoreError('CORRUPT', `revision ${revisions[i]?.main} is missing`);
     return row;
   });
 }

@@ -1,13 +1,16 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { StoreError } from '../../base/store-error.ts';
+import { planMemory } from '../../io/memory-plan.ts';
 import { auditBoltFile, BoltReader } from '../../storage/etcd-file/bolt-reader.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import { type Imported, importRows } from '../../storage/etcd-file/import.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
+import { loadingMeter } from '../progress.ts';
 import { appliedIndexOf, databaseOf, ETCD_FOLDER, inspectEtcdDirectory } from './import-etcd-directory.ts';
 import { isRestorable, loadEtcdRows, restoreRows } from './restore-etcd-file.ts';
+import { restoreMachine } from './restore-machine.ts';
 
 const UNCHANGED = { bumpRevision: 0, dropAuth: false };
 /** The file with etcd's applied index at the import. Its leading dot keeps it from counting as a member's data. */
@@ -38,7 +41,13 @@ export async function importInPlace(config: MemberConfig, io: MemberIo): Promise
       token: `${config.initialClusterToken}/${await digestOfRows(reader)}`,
       neededBytes: sizeBytes,
       beside: ETCD_FOLDER,
-      load: (backend) => loadEtcdRows(reader, backend, UNCHANGED),
+      load: async (backend) => {
+        const imported = await loadEtcdRows(reader, backend, { ...UNCHANGED, onBytes: loadingMeter(io, sizeBytes) });
+        // A member that cannot start must not take the place of the original.
+        const plan = planMemory(io.memoryLimitBytes);
+        await restoreMachine(backend, { valueCacheBytes: 0 }, { plan, onBytes: loadingMeter(io, sizeBytes) });
+        return imported;
+      },
       confirm: async () => {
         await confirm();
         await io.disk.writeFileAtomically(join(config.dataDir, IMPORTED_INDEX), Buffer.from(`${applied}\n`));

@@ -1,6 +1,7 @@
 import { StoreError } from '../../base/store-error.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
+import { sizeOfWrite } from '../../storage/backend/write-queue.ts';
 import { auditBoltFile, BoltReader } from '../../storage/etcd-file/bolt-reader.ts';
 import { assertDigest, databaseBytes, digestOf } from '../../storage/etcd-file/digest.ts';
 import { type Imported, type ImportOptions, importRows } from '../../storage/etcd-file/import.ts';
@@ -8,6 +9,7 @@ import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
 import { beginLineage } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
+import { loadingMeter } from '../progress.ts';
 import { listPossibleData, lockDirectories } from './data-directory.ts';
 import { keepFounding, NO_RECORD } from './founding-record.ts';
 import { RESTORING, restoreInside } from './restored-directory.ts';
@@ -44,7 +46,7 @@ export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, option
     const sizeBytes = await file.size();
     const reader = await BoltReader.open(file, databaseBytes(sizeBytes).sizeBytes, { audit: false });
     const loadFile = async (backend: Backend): Promise<Imported> => {
-      const imported = await loadEtcdRows(reader, backend, options);
+      const imported = await loadEtcdRows(reader, backend, { ...options, onBytes: loadingMeter(io, sizeBytes) });
       await options.inspect?.(backend);
       return imported;
     };
@@ -96,7 +98,11 @@ export async function foundWithRows<T>(config: MemberConfig, io: MemberIo, load:
 }
 
 /** Adds the rows of an etcd file to a backend, and syncs it. Errors: EtcdFileError; DiskError. */
-export async function loadEtcdRows(reader: BoltReader, backend: Backend, options: ImportOptions): Promise<Imported> {
+export async function loadEtcdRows(
+  reader: BoltReader,
+  backend: Backend,
+  options: ImportOptions & { readonly onBytes?: (bytes: number) => void },
+): Promise<Imported> {
   const rows = importRows(reader, options);
   for (;;) {
     const step = await rows.next();
@@ -105,6 +111,7 @@ export async function loadEtcdRows(reader: BoltReader, backend: Backend, options
       return step.value;
     }
     if (step.value.length > 0) await backend.write(step.value);
+    options.onBytes?.(sizeOfWrite(step.value));
   }
 }
 

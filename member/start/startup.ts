@@ -2,6 +2,7 @@ import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
+import { planMemory } from '../../io/memory-plan.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
 import { AlarmType, type Member } from '../../proto/gen/etcd.ts';
 import type { ConfState, RaftState } from '../../raft/types.ts';
@@ -12,6 +13,7 @@ import { createMachine, newerFormat } from '../../storage/machine/create.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { META, readApplied } from '../../storage/machine/rows.ts';
 import { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
+import { WAL_LIMITS } from '../../storage/wal/limits.ts';
 import { createWal, openWal, walExists } from '../../storage/wal/open.ts';
 import type { WalObserver, WalOptions } from '../../storage/wal/segmented-wal.ts';
 import type { Wal } from '../../storage/wal/wal.ts';
@@ -21,7 +23,8 @@ import type { MemberConfig } from '../config.ts';
 import { forkLineage } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
 import { isOlderVersion } from '../peers/hello.ts';
-import { type FoundCheckpoint, takeCheckpoint } from './checkpoint.ts';
+import { loadingMeter } from '../progress.ts';
+import { type FoundCheckpoint, readCheckpoint, removeCheckpoint } from './checkpoint.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import {
   type FoundingRecord,
@@ -34,6 +37,7 @@ import {
 import { foundingCluster } from './identity.ts';
 import { initialCheck } from './initial-check.ts';
 import { assertNotRestoredAlone, discoverCluster } from './join.ts';
+import { markPath, recordedDamage } from './marks.ts';
 import {
   DIRECTORY_FORMAT,
   decodeMetadata,
@@ -48,8 +52,7 @@ import { isDamage, type Rebuilt, rebuildBackend } from './rebuild-backend.ts';
 import { rejoinId } from './rejoin.ts';
 import { assertNotRemoved, MemberRemovedError } from './removed.ts';
 import { clearReplacedFounder } from './replaced-founder.ts';
-import { forEachRow, machineOptions, restoreMachine } from './restore-machine.ts';
-import type { StoredValues } from './stored-values.ts';
+import { forEachRow, type Loaded, machineOptions, type RestoredMachine, restoreMachine } from './restore-machine.ts';
 import { settleWalPlace, walPath } from './wal-place.ts';
 
 /** A member's on-disk state, opened. */
@@ -63,8 +66,9 @@ export interface OpenedMember {
   /** The members that a joining member learned from its peers, before its machine knows any. */
   readonly knownMembers: readonly Member[];
   readonly repairedBytes: number;
-  /** The checkpoint values that are not loaded yet, if the revisions came from a checkpoint. */
-  readonly storedValues: StoredValues | undefined;
+  readonly loaded: Loaded;
+  /** Whether an earlier run has found that every member caches values. */
+  readonly wasUpgraded: boolean;
   /** Whether this start founds the cluster. */
   readonly isFounding: boolean;
   readonly founding: FoundingRecord;
@@ -82,7 +86,7 @@ export async function openMember(config: MemberConfig, io: MemberIo, observer: W
   await clearReplacedFounder(config, io);
   await assertNotRemoved(disk, config.dataDir);
   await settleWalPlace(disk, config);
-  if (await walExists(disk, walPath(config))) return reopen(config, io, walOptions(config, { format, observer }));
+  if (await walExists(disk, walPath(config))) return reopen(config, io, walOptions(config, io, { format, observer }));
   await assertNoLostLog(config, io);
   const rejoining = await rejoinId(disk, config.dataDir);
   if (config.initialClusterState === 'new' && rejoining === undefined) {
@@ -171,7 +175,7 @@ function foundingMachine(config: MemberConfig, members: readonly Member[]): Mach
   const voters = members.map((member) => member.ID as MemberId);
   const conf: ConfState = { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const machine = createMachine({ ...machineOptions(config), bootstrap: { members, conf } });
-  machine.apply({ index: 1 as Index, term: 1 as Term, type: 'normal', data: EMPTY_BYTES }, []);
+  machine.apply({ index: 1 as Index, term: 1 as Term, type: 'normal', data: EMPTY_BYTES });
   return machine;
 }
 
@@ -193,13 +197,15 @@ async function begin(
   await noteFormat(io.disk, config.dataDir, formatOf(config));
   if (!isOlder(config)) await keepFounding(io.disk, config.dataDir, founding);
   const backends = await openBackends(config, io, { damage, keepsForm: false });
+  await removeCheckpoint(io.disk, config.dataDir);
   await removeAllRows(backends.backend); // left by an interrupted start
   await backends.backend.write(machine.takeWrites(), { sync: true });
-  const options = walOptions(config, { format: formatOf(config), observer });
+  const options = walOptions(config, io, { format: formatOf(config), observer });
   const wal = await createWal(io.disk, walPath(config), encodeMetadata(identity), options);
   const raftState = stateOf(machine);
   await wal.append({ hardState: raftState.hardState, snapshot: raftState.snapshot }, { sync: true });
-  const rest = { knownMembers, repairedBytes: 0, isFounding, founding, storedValues: undefined };
+  const loaded = { checkpoint: undefined, rows: 0, bytes: 0 };
+  const rest = { knownMembers, repairedBytes: 0, isFounding, founding, loaded, wasUpgraded: false };
   return { identity, wal, backends, damage, machine, raftState, ...rest };
 }
 
@@ -207,7 +213,7 @@ async function begin(
 async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): Promise<OpenedMember> {
   const opening = beginOpening(config, io);
   const { wal, content } = await openWal(io.disk, walPath(config), options).catch(async (error: unknown) => {
-    await closeCheckpoint(opening);
+    await opening.checkpoint.catch(() => undefined);
     await opening.backends.then(
       (backends) => backends.close(),
       () => undefined,
@@ -219,7 +225,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   const state = await openState(config, io, { identity, logStart: snapshot.index, opening });
   const { machine } = state;
   const closeAndThrow = async (error: unknown): Promise<never> => {
-    await Promise.allSettled([closeState(state), wal.close()]);
+    await Promise.allSettled([state.backends.close(), wal.close()]);
     throw error;
   };
   // Check this only now that the state is verified, because a damaged row could have any value.
@@ -231,7 +237,8 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   const isUntouched = hardState.term <= 1 && entries.length === 0 && snapshot.index <= 1;
   const founding = await reopenedFounding(config, io, { isUntouched });
   const isFounding = founding.incarnation === NOT_FOUNDED;
-  const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding };
+  const wasUpgraded = await io.disk.exists(markPath(config, 'UPGRADED'));
+  const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding, wasUpgraded };
   // Only a restored member has keys and an empty log.
   if (isUntouched && machine.applied === 1 && machine.revision > 1)
     await checkRestored(config, io, opened).catch(closeAndThrow);
@@ -284,7 +291,7 @@ interface OpenedState {
   readonly backends: BackendDirectory;
   readonly damage: DamageReports;
   readonly machine: Machine;
-  readonly storedValues: StoredValues | undefined;
+  readonly loaded: Loaded;
   readonly rebuilt?: Rebuilt;
 }
 
@@ -298,7 +305,7 @@ interface Opening {
 function beginOpening(config: MemberConfig, io: MemberIo): Opening {
   const damage = new DamageReports();
   const backends = openBackends(config, io, { damage, keepsForm: true });
-  const checkpoint = takeCheckpoint(io.disk, config.dataDir);
+  const checkpoint = readCheckpoint(io.disk, config.dataDir, planMemory(io.memoryLimitBytes).budgetBytes);
   // Prevent an unhandled rejection. The caller gets the error when it awaits.
   for (const opened of [backends, checkpoint]) opened.catch(() => undefined);
   return { damage, backends, checkpoint };
@@ -324,11 +331,13 @@ async function openState(
   else {
     reason = await whyNotToTrust(config, io, { ...asItIs, identity });
     if (reason === undefined) return asItIs;
-    await closeState(asItIs);
+    await asItIs.backends.close();
   }
   const again = { identity, logStart };
   try {
+    await removeCheckpoint(io.disk, config.dataDir);
     const rebuilt = await rebuildBackend(config, io, { ...again, reason, backendDir });
+    await io.disk.removeTree(markPath(config, 'DAMAGED'));
     return { ...(await restoreState(config, io, again)), rebuilt };
   } catch (error) {
     if (asItIs instanceof Error || !isDamage(error)) throw error;
@@ -337,11 +346,6 @@ async function openState(
     fenced.damage.report(new DiskError('CORRUPT', backendDir, reason));
     return fenced;
   }
-}
-
-async function closeState({ backends, storedValues }: OpenedState): Promise<void> {
-  await storedValues?.close();
-  await backends.close();
 }
 
 /**
@@ -354,11 +358,15 @@ async function whyNotToTrust(
 ): Promise<string | undefined> {
   const { identity, machine, backends } = state;
   if (isAccused(machine, identity.memberId)) return 'a majority of the members has a different state';
-  if (config.corruptChecks?.initial !== true || config.forceNewCluster === true) return undefined;
   try {
+    // An operator who forces a new cluster has chosen this state.
+    if (config.forceNewCluster === true) await io.disk.removeTree(markPath(config, 'DAMAGED'));
+    const damage = await recordedDamage(io.disk, config);
+    if (damage !== undefined) return damage;
+    if (config.corruptChecks?.initial !== true || config.forceNewCluster === true) return undefined;
     return await initialCheck(config, io, { identity, machine, backend: backends.backend });
   } catch (error) {
-    await closeState(state);
+    await backends.close();
     throw error;
   }
 }
@@ -375,15 +383,9 @@ async function restoreState(
   const { identity, logStart, opening = beginOpening(config, io) } = log;
   const { damage } = opening;
   let backends: BackendDirectory | undefined;
-  let storedValues: StoredValues | undefined;
   try {
     backends = await opening.backends;
-    const checkpoint = await opening.checkpoint;
-    const own = checkpoint?.isOf(identity) ? checkpoint : undefined;
-    const { machine, fromCheckpoint } = await restoreMachine(backends.backend, config, {
-      checkpoint: own,
-      isBulk: true,
-    });
+    const { machine, loaded } = await loadMachine(config, io, { identity, backends, found: await opening.checkpoint });
     if (machine.applied < logStart) {
       throw new StoreError('CORRUPT', `the backend ends at index ${machine.applied}, the log begins after ${logStart}`);
     }
@@ -392,19 +394,34 @@ async function restoreState(
       backends = await openBackends(config, io, { damage, keepsForm: false });
     }
     if (backends.form !== 'plain') await noteFormat(io.disk, config.dataDir, formatWith(backends.form));
-    if (fromCheckpoint) storedValues = checkpoint?.values;
-    return { backends, damage, machine, storedValues };
+    return { backends, damage, machine, loaded };
   } catch (error) {
     await backends?.close().catch(() => undefined); // closing a damaged backend may fail too
+    await opening.checkpoint.catch(() => undefined);
     throw error;
-  } finally {
-    if (storedValues === undefined) await closeCheckpoint(opening);
   }
 }
 
-async function closeCheckpoint({ checkpoint }: Opening): Promise<void> {
-  const found = await checkpoint.catch(() => undefined);
-  await found?.values.close();
+/** Builds the machine, with the checkpoint if that is the backend's own. Any other is removed. */
+async function loadMachine(
+  config: MemberConfig,
+  io: MemberIo,
+  from: {
+    readonly identity: MemberMetadata;
+    readonly backends: BackendDirectory;
+    readonly found: FoundCheckpoint | undefined;
+  },
+): Promise<RestoredMachine> {
+  const { identity, backends, found } = from;
+  const checkpoint = found?.isOf({ ...identity, backendNumber: backends.number }) ? found : undefined;
+  const onBytes = loadingMeter(io, (await backends.backend.size()).totalBytes);
+  const restored = await restoreMachine(backends.backend, config, {
+    checkpoint,
+    plan: planMemory(io.memoryLimitBytes),
+    onBytes,
+  });
+  if (restored.loaded.checkpoint === undefined) await removeCheckpoint(io.disk, config.dataDir);
+  return restored;
 }
 
 function isAccused(machine: Machine, self: MemberId): boolean {
@@ -457,13 +474,15 @@ function backendPath(config: MemberConfig): string {
 /** Returns the WAL options. While a directory can be rolled back (`format` 1), new segments use the older version. */
 function walOptions(
   { limits }: MemberConfig,
+  { memoryLimitBytes }: MemberIo,
   { format, observer }: { readonly format: number; readonly observer: WalObserver },
 ): WalOptions {
-  const { walSegmentBytes: segmentBytes, walAllocateStepBytes: allocateStepBytes } = limits ?? {};
+  const usualBytes = Math.min(WAL_LIMITS.segmentBytes, planMemory(memoryLimitBytes).logBytes);
+  const { walSegmentBytes: segmentBytes = usualBytes, walAllocateStepBytes: allocateStepBytes } = limits ?? {};
   return {
     observer,
     ...(format < CHECKED_FORMAT && { version: 1 }),
-    ...(segmentBytes !== undefined && { segmentBytes }),
+    segmentBytes,
     ...(allocateStepBytes !== undefined && { allocateStepBytes }),
   };
 }

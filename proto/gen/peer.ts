@@ -2532,8 +2532,10 @@ export interface PeerMemberStatus {
   readonly hasShortage: boolean;
   readonly fitness: PeerFitness | undefined;
   readonly lastUpload: string;
+  readonly cachesValues: boolean;
+  readonly allCacheValues: boolean;
 }
-export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false, fitness: undefined, lastUpload: '' };
+export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false, fitness: undefined, lastUpload: '', cachesValues: false, allCacheValues: false };
 export function encodePeerMemberStatus(message: PeerMemberStatus): Uint8Array {
   return encode(message, writePeerMemberStatus);
 }
@@ -2558,8 +2560,10 @@ export function writePeerMemberStatus(w: Writer, m: PeerMemberStatus): void {
     w.close(start);
   }
   if (m.lastUpload !== '') w.text(106, m.lastUpload);
+  if (m.cachesValues) w.bool(112, m.cachesValues);
+  if (m.allCacheValues) w.bool(120, m.allCacheValues);
 }
-const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]);
 export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let memberId = 0n;
   let leader = 0n;
@@ -2574,6 +2578,8 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let hasShortage = false;
   let fitness: PeerFitness | undefined;
   let lastUpload = '';
+  let cachesValues = false;
+  let allCacheValues = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2618,11 +2624,17 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
       case 106:
         lastUpload = r.text();
         break;
+      case 112:
+        cachesValues = r.bool();
+        break;
+      case 120:
+        allCacheValues = r.bool();
+        break;
       default:
         r.skip(tag, 'PeerMemberStatus', KNOWN_PEER_MEMBER_STATUS);
     }
   }
-  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage, fitness, lastUpload };
+  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage, fitness, lastUpload, cachesValues, allCacheValues };
 }
 
 export interface PeerFitness {

@@ -1,8 +1,10 @@
 import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
+import { planMemory } from '../../io/memory-plan.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
+import { memoryLimitBytes, processMemory } from '../../io/node/memory.ts';
 import { nodeNetwork } from '../../io/node/network.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import type { MemberConfig } from '../../member/config.ts';
@@ -60,7 +62,9 @@ export const restoreIo = (): MemberIo => ({
   random: nodeRandom,
   disk: nodeDisk,
   network: nodeNetwork,
-  backends: rocksStore(nodeDisk),
+  backends: rocksStore(nodeDisk, { maxCacheBytes: planMemory(memoryLimitBytes()).bufferBytes }),
+  memoryLimitBytes: memoryLimitBytes(),
+  processMemory,
   freeDiskBytes,
 });
 

@@ -8,6 +8,8 @@ import { clusterOf } from '../../backup/write/member-state.ts';
 import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { sleep } from '../../io/timers.ts';
+import { FollowedRange } from '../../member/clients/followed-range.ts';
+import { storeOf } from '../../member/clients/planned-reads.ts';
 import type { Member } from '../../member/member.ts';
 import type { MetricSample } from '../../member/observer.ts';
 import { REQUESTS } from '../archive/requests.ts';
@@ -145,14 +147,13 @@ export const masterOptions = (member: Member, storePrefix?: string): Partial<Arc
 
 /** Returns the options with which a master's archiver writes only to timelines of the generation in its state. */
 export function followGeneration(member: Member): Pick<ArchiverOptions, 'writer' | 'isPaused'> {
-  const read = () => member.machine.range(GENERATION_RANGE);
+  const record = new FollowedRange(storeOf(member), GENERATION_RANGE);
   return {
-    // A member that starts from a checkpoint loads its values in the background.
-    isPaused: () => read().type !== 'ready',
+    isPaused: () => record.kvs === undefined,
     writer: () => {
-      const found = read();
-      if (found.type !== 'ready') throw new ArchiveError('UNAVAILABLE', 'the member cannot read its generation');
-      return writerOf(parseGeneration(found.kvs).generation);
+      const { kvs } = record;
+      if (kvs === undefined) throw new ArchiveError('UNAVAILABLE', 'the member cannot read its generation');
+      return writerOf(parseGeneration(kvs).generation);
     },
   };
 }

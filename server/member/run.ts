@@ -27,7 +27,7 @@ import { openArchive } from '../archive/open.ts';
 import { restoreIo } from '../archive/snapshot-restore.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
-import { logReady, logStart } from './log.ts';
+import { eventLog, logReady, logStart } from './log.ts';
 import { exportPollingMetric } from './metrics.ts';
 import { type OpenMember, openMember } from './open.ts';
 import { openTls } from './tls.ts';
@@ -69,7 +69,8 @@ export async function prepareMember(
 ): Promise<MemberSurroundings> {
   logStart(logger, options);
   const { dataDir } = options.config;
-  if (options.takeover === undefined) await takeEtcdData(options.config, { ...restoreIo(), ...io }, logger);
+  const observer = { report: eventLog(logger) };
+  if (options.takeover === undefined) await takeEtcdData(options.config, { ...restoreIo(), observer, ...io }, logger);
   await prepareDirectory(io.disk ?? nodeDisk, options.config);
   const peerTls = await openTls(options.peerTls, 'peer', { dataDir, logger });
   const clientTls = await openTls(options.clientTls, 'client', { dataDir, logger });

@@ -4,6 +4,8 @@
  * `test/storage/backend/suite.ts`.
  */
 
+import type { PackKeys } from './pack-keys.ts';
+
 /**
  * The keyspaces, each with its own one-byte prefix. The main ones map:
  * - `revision`: 8 B main BE + 8 B sub BE [+ 't' for a tombstone] -> encoded KeyValue (only the key for a tombstone)
@@ -57,13 +59,15 @@ export interface Backend {
    * should be deleted in bulk and in key order.
    */
   readonly isPacked: boolean;
+  /** The keys of the packs. A caller that knows them from an earlier open may add them. */
+  readonly packKeys?: PackKeys;
   /** Writes a batch atomically and in call order. Without `sync`, a power failure may lose a suffix of the writes. */
   write(ops: readonly BackendOp[], options?: { readonly sync?: boolean }): Promise<void>;
   get(space: Keyspace, key: Uint8Array): Promise<Uint8Array | undefined>;
   /** Returns one value per key, in order. */
   getMany(space: Keyspace, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>;
   /** Returns a view with every write that has resolved and no partial writes. It pins old data on disk until closed. */
-  view(): BackendView;
+  view(options?: ViewOptions): BackendView;
   /** Makes all previous writes durable. */
   sync(): Promise<void>;
   size(): Promise<BackendSize>;
@@ -71,13 +75,23 @@ export interface Backend {
   storedBytes(space: Keyspace, range: BackendRange): Promise<number>;
   /**
    * Frees the space of deleted and overwritten rows in the range, except those that a view needs. It rewrites the rest
-   * of the range while reads and writes continue. Large values may be stored separately, in write order; every call
-   * rewrites the oldest quarter of those, however small the range. Calls must not overlap. `close()` waits for it.
+   * of every extent that the range touches, while reads and writes continue, and needs that much free space meanwhile.
+   * Calls must not overlap. `close()` waits for it.
    */
   reclaim(space: Keyspace, range: BackendRange): Promise<void>;
+  /** Returns the last key of each extent in order. An extent is a range of synced rows that shares no file with others. */
+  extents(space: Keyspace): readonly Uint8Array[];
   /** Resolves when no view is open. */
   unread(): Promise<void>;
   close(): Promise<void>;
+}
+
+export interface ViewOptions {
+  /**
+   * Lets each scan see the writes before it. Prefer this where one state is not needed: after the end of a stable view,
+   * RocksDB rewrites the files that were written before it.
+   */
+  readonly isLive?: boolean;
 }
 
 export interface BackendSize {

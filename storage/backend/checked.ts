@@ -10,6 +10,7 @@ import type {
   BackendStore,
   BackendView,
   Keyspace,
+  ViewOptions,
 } from './backend.ts';
 import { PREFIX_OF } from './keyspaces.ts';
 
@@ -73,8 +74,8 @@ class CheckedBackend implements Backend {
     });
   }
 
-  view(): BackendView {
-    const view = this.#inner.view();
+  view(options?: ViewOptions): BackendView {
+    const view = this.#inner.view(options);
     return {
       scan: (space, range) =>
         this.#reportDamage(async () => {
@@ -100,6 +101,10 @@ class CheckedBackend implements Backend {
 
   reclaim(space: Keyspace, range: BackendRange): Promise<void> {
     return this.#reportDamage(() => this.#inner.reclaim(space, range));
+  }
+
+  extents(space: Keyspace): readonly Uint8Array[] {
+    return this.#inner.extents(space);
   }
 
   unread(): Promise<void> {

@@ -10,7 +10,7 @@ export const BACKEND_LIMITS = {
   maxQueuedBytes: 512 * 1024 * 1024,
   /** Size of a RocksDB memtable. It determines how much a restart replays and the size of the first table files. */
   writeBufferBytes: 8 * 1024 * 1024,
-  /** Cache for blocks of old revisions. The newest values are never read from it. */
+  /** Cache for the blocks of table files. Most packs are in blob files, which only the system caches. */
   blockCacheBytes: 64 * 1024 * 1024,
   /** Number of memtables: one is active and the others wait to be flushed. When all are full, writes wait. */
   writeBuffers: 3,
@@ -38,10 +38,15 @@ export const BACKEND_LIMITS = {
   countedRows: 1000,
   /** Longer keys take a slower path through the binding. */
   shortKeyBytes: 2048,
-  /** Maximum size of a pack of rows. */
-  packBytes: 32 * 1024,
+  /** Maximum size of a pack of rows. A value that is not cached costs the read of its whole pack. */
+  packBytes: 8 * 1024,
+  /** Keys of packs in one chunk of their list in memory. */
+  chunkPackKeys: 1024,
+  /** Keys that one pool thread looks up at a time, and the maximum number of such threads. */
+  lookupKeys: 16,
+  maxLookupThreads: 8,
   /** How many packs are read at a time when their rows change. */
-  rewriteBounds: { limit: 16, maxBytes: 512 * 1024 },
+  rewriteBounds: { limit: 64, maxBytes: 512 * 1024 },
 } as const;
 
 assert(BACKEND_LIMITS.maxBatchBytes <= BACKEND_LIMITS.maxQueuedBytes, 'maxBatchBytes must not exceed maxQueuedBytes');

@@ -18,6 +18,8 @@ import { WriteQueue } from './write-queue.ts';
 
 type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
 
+const EXTENT_ROWS = 8;
+
 export interface MemoryOptions {
   /** Awaited inside every operation to simulate latency. */
   readonly pause?: () => Promise<void>;
@@ -246,6 +248,16 @@ class MemoryBackend implements Backend {
   /** Frees nothing, because deleted rows take no space here. */
   async reclaim(): Promise<void> {
     await this.#pause();
+  }
+
+  /** Divides the rows into small extents, so that the simulator has several. */
+  extents(space: Keyspace): readonly Uint8Array[] {
+    const [from = '', to = ''] = this.#state.keys.range(space, {}).map(byteString);
+    const ends: Uint8Array[] = [];
+    let count = 0;
+    for (const cursor = this.#state.rows.cursor(from); cursor.valid && cursor.key < to; cursor.next())
+      if (++count % EXTENT_ROWS === 0) ends.push(cursor.value.key);
+    return ends;
   }
 
   async size(): Promise<BackendSize> {

@@ -9,9 +9,11 @@ import type {
   BackendStore,
   BackendView,
   Keyspace,
+  ViewOptions,
 } from './backend.ts';
 import { checkedStore } from './checked.ts';
 import { BACKEND_LIMITS } from './limits.ts';
+import { PackKeys } from './pack-keys.ts';
 import { PackedView } from './packed-view.ts';
 import { PACKED_SPACE, packed, unpacked } from './packs.ts';
 import { sizeOfWrite } from './write-queue.ts';
@@ -35,6 +37,7 @@ export function packedStore(store: BackendStore, onDamage: (error: DiskError) =>
 
 class PackedBackend implements Backend {
   readonly isPacked = true;
+  readonly packKeys = new PackKeys();
   readonly #inner: Backend;
   readonly #path: string;
   readonly #onDamage: (error: DiskError) => void;
@@ -82,35 +85,58 @@ class PackedBackend implements Backend {
     return (await this.getMany(space, [key]))[0];
   }
 
-  /** Looks up keys in sorted order, so that keys in the same pack share one read. */
+  /** Keys in the same pack share one read. */
   async getMany(space: Keyspace, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
     if (space !== PACKED_SPACE || keys.length === 0) return this.#inner.getMany(space, keys);
     const found: (Uint8Array | undefined)[] = keys.map(() => undefined);
-    const order = keys.map((_, i) => i).sort((a, b) => compareBytes(keys[a] as Uint8Array, keys[b] as Uint8Array));
-    const view = this.#inner.view();
+    const wanted = keys.map((key, position) => ({ key, position })).sort((a, b) => compareBytes(a.key, b.key));
+    await this.#lookUp(wanted, found);
+    const rest = wanted.filter(({ position }) => found[position] === undefined);
+    if (rest.length > 0) await this.#seek(rest, found);
+    return found;
+  }
+
+  /** Reads the packs that `packKeys` names for the sorted keys. */
+  async #lookUp(wanted: readonly Wanted[], found: (Uint8Array | undefined)[]): Promise<void> {
+    const groups: { readonly key: Uint8Array; readonly wanted: Wanted[] }[] = [];
+    for (const each of wanted) {
+      const last = groups.at(-1);
+      const key =
+        last !== undefined && compareBytes(each.key, last.key) <= 0 ? last.key : this.packKeys.ceiling(each.key);
+      if (key === undefined) continue;
+      if (key === last?.key) last.wanted.push(each);
+      else groups.push({ key, wanted: [each] });
+    }
+    if (groups.length === 0) return;
+    const values = await this.#inner.getMany(
+      PACKED_SPACE,
+      groups.map(({ key }) => key),
+    );
+    for (const [i, group] of groups.entries()) {
+      const value = values[i];
+      if (value === undefined) this.packKeys.delete(group.key);
+      else pick(this.#opened({ key: group.key, value }).rows, group.wanted, found);
+    }
+  }
+
+  /** Finds the packs of the sorted keys with seeks, which block this thread. */
+  async #seek(wanted: readonly Wanted[], found: (Uint8Array | undefined)[]): Promise<void> {
+    const view = this.#inner.view({ isLive: true });
     try {
-      let pack: Pack | undefined;
-      let at = 0;
-      for (const i of order) {
-        const key = keys[i] as Uint8Array;
-        if (pack === undefined || compareBytes(pack.key, key) < 0) {
-          const [row] = await view.scan(space, { from: key, limit: 1, maxBytes: 1 });
-          if (row === undefined) break;
-          pack = this.#opened(row);
-          at = 0;
-        }
-        while (compareBytes((pack.rows[at] as BackendRow).key, key) < 0) at++;
-        const row = pack.rows[at] as BackendRow;
-        if (compareBytes(row.key, key) === 0) found[i] = row.value;
+      for (let first = 0; first < wanted.length; ) {
+        const [row] = await view.scan(PACKED_SPACE, { from: (wanted[first] as Wanted).key, limit: 1, maxBytes: 1 });
+        if (row === undefined) break;
+        const end = firstBehind(wanted, first, row.key);
+        pick(this.#learned(row).rows, wanted.slice(first, end), found);
+        first = end;
       }
     } finally {
       await view.close();
     }
-    return found;
   }
 
-  view(): BackendView {
-    return new PackedView(this.#inner.view(), (row) => this.#opened(row).rows);
+  view(options?: ViewOptions): BackendView {
+    return new PackedView(this.#inner.view(options), (row) => this.#learned(row).rows);
   }
 
   async sync(): Promise<void> {
@@ -128,6 +154,10 @@ class PackedBackend implements Backend {
 
   reclaim(space: Keyspace, range: BackendRange): Promise<void> {
     return this.#inner.reclaim(space, range);
+  }
+
+  extents(space: Keyspace): readonly Uint8Array[] {
+    return this.#inner.extents(space);
   }
 
   unread(): Promise<void> {
@@ -158,6 +188,7 @@ class PackedBackend implements Backend {
 
   #writePacked(ops: Ops, ofPacks: Ops, options?: { readonly sync?: boolean }): Promise<void> {
     const others = ops.filter(({ space }) => space !== PACKED_SPACE);
+    for (const { op, key } of ofPacks) this.packKeys[op === 'put' ? 'add' : 'delete'](key);
     const written = this.#inner.write([...ofPacks, ...others], options);
     this.#newest = written.catch(() => undefined);
     return written;
@@ -190,7 +221,7 @@ class PackedBackend implements Backend {
       rows = [];
     };
     await this.#newest;
-    const view = this.#inner.view();
+    const view = this.#inner.view({ isLive: true }); // nothing else writes the packs
     let next = 0;
     try {
       while (next < changes.length) {
@@ -222,6 +253,13 @@ class PackedBackend implements Backend {
     return [...deletes, ...puts];
   }
 
+  /** Opens a pack that a scan has found, and records its key. Errors: CORRUPT. */
+  #learned(row: BackendRow): Pack {
+    const pack = this.#opened(row);
+    this.packKeys.add(row.key);
+    return pack;
+  }
+
   /** Errors: CORRUPT. */
   #opened({ key, value }: BackendRow): Pack {
     const rows = unpacked({ key, value });
@@ -241,6 +279,22 @@ interface Pack {
   readonly rows: readonly BackendRow[];
 }
 
+/** A key of a lookup, and its position in the result. */
+interface Wanted {
+  readonly key: Uint8Array;
+  readonly position: number;
+}
+
+/** Stores in `found` the values that a pack's rows have for the sorted keys, none of which is after its last row. */
+function pick(rows: readonly BackendRow[], wanted: readonly Wanted[], found: (Uint8Array | undefined)[]): void {
+  let at = 0;
+  for (const { key, position } of wanted) {
+    while (compareBytes((rows[at] as BackendRow).key, key) < 0) at++;
+    const row = rows[at] as BackendRow;
+    if (compareBytes(row.key, key) === 0) found[position] = row.value;
+  }
+}
+
 /** Returns the last change of each packed row, in key order. */
 function sortedChanges(ops: Ops): Ops {
   const sorted = ops.filter(({ space }) => space === PACKED_SPACE).sort((a, b) => compareBytes(a.key, b.key));
@@ -251,9 +305,9 @@ function sortedChanges(ops: Ops): Ops {
 }
 
 /** Returns the index of the first change from `start` on whose key is greater than `key`. */
-function firstBehind(changes: Ops, start: number, key: Uint8Array): number {
+function firstBehind(changes: readonly { readonly key: Uint8Array }[], start: number, key: Uint8Array): number {
   let i = start;
-  while (i < changes.length && compareBytes((changes[i] as BackendOp).key, key) <= 0) i++;
+  while (i < changes.length && compareBytes(changes[i]?.key ?? key, key) <= 0) i++;
   return i;
 }
 

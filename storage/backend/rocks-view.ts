@@ -30,7 +30,7 @@ const NOTHING = new Uint8Array(0);
 const NO_KEY = Buffer.of(0);
 
 /**
- * A read-only transaction. It holds a RocksDB snapshot, so all of its scans see the same state. A scan that continues
+ * A read-only transaction. Unless it is live, it holds a RocksDB snapshot, so all of its scans see the same state. A scan that continues
  * where the previous one stopped reuses its iterator. Scans read synchronously and block the event loop, so the view
  * yields between consecutive scans.
  */

@@ -11,13 +11,16 @@ import type {
   BackendView,
   KeyOrder,
   Keyspace,
+  ViewOptions,
 } from './backend.ts';
 import { EarlySync } from './early-sync.ts';
 import { DatabaseKeys } from './keyspaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';
+import { LookupQueue } from './lookup-queue.ts';
 import { removeDatabase } from './remove-database.ts';
 import { type OpenDatabase, openDatabase, type RocksOptions } from './rocks-database.ts';
 import { toBackendError } from './rocks-error.ts';
+import { extentEnds } from './rocks-extents.ts';
 import { RocksView } from './rocks-view.ts';
 import { WriteQueue } from './write-queue.ts';
 
@@ -55,6 +58,7 @@ class RocksBackend implements Backend {
   readonly #open: OpenDatabase;
   readonly #keys: DatabaseKeys;
   readonly #queue: WriteQueue;
+  readonly #lookups: LookupQueue;
   readonly #views = new Set<RocksView>();
   /** Callers that wait until no view is open. */
   readonly #whenUnread: (() => void)[] = [];
@@ -68,6 +72,7 @@ class RocksBackend implements Backend {
     this.#open = open;
     this.#keys = keys;
     this.#queue = new WriteQueue(path, (writes, sync) => this.#commit(writes, sync));
+    this.#lookups = new LookupQueue(async (wanted) => open.revisions.getManyBinary(wanted));
     const isCompacting = (): boolean => this.#property('num-running-compactions') > 0;
     this.#earlySync = new EarlySync({ disk, directory: path, isCompacting });
   }
@@ -85,12 +90,12 @@ class RocksBackend implements Backend {
     const database = this.#familyOf(space);
     if (wanted.some((key) => key.length > BACKEND_LIMITS.shortKeyBytes))
       return this.#call(() => Promise.all(wanted.map(async (key) => asValue(await database.getBinary(key)))));
-    return this.#call(async () => database.getManyBinary(wanted));
+    return this.#call(async () => (space === 'revision' ? this.#lookups.get(wanted) : database.getManyBinary(wanted)));
   }
 
-  view(): BackendView {
+  view({ isLive = false }: ViewOptions = {}): BackendView {
     return this.#callSync(() => {
-      const snapshot = this.#open.transaction({ hasSnapshot: true });
+      const snapshot = this.#open.transaction({ hasSnapshot: !isLive });
       const { others } = this.#open;
       const view: RocksView = new RocksView({ path: this.#path, keys: this.#keys, snapshot, others }, () => {
         this.#views.delete(view);
@@ -127,6 +132,11 @@ class RocksBackend implements Backend {
     this.#earlySync.wake();
     // Only a bottommost compaction frees all garbage in blob files.
     await this.#call(() => this.#familyOf(space).compact({ start, end, bottommost: true }));
+  }
+
+  extents(space: Keyspace): readonly Uint8Array[] {
+    const tables = this.#callSync(() => this.#familyOf(space).getDBProperty('rocksdb.sstables') ?? '');
+    return extentEnds(tables).flatMap((end) => (this.#keys.isIn(space, end) ? [end.subarray(1)] : []));
   }
 
   async size(): Promise<BackendSize> {

@@ -15,9 +15,10 @@ import { isWanted } from '../mvcc/compaction.ts';
 import { type HashKv, planHash } from '../mvcc/hash.ts';
 import { type HistoryRow, historyOf } from '../mvcc/history.ts';
 import type { Repack } from '../mvcc/keys.ts';
-import { planRange, type RevisionPair } from '../mvcc/range.ts';
+import { type EntryInput, type Need, NO_INPUT, type RevisionPair } from '../mvcc/loaded-values.ts';
+import { planRange } from '../mvcc/range.ts';
+import { planTxn, type TxnPlan } from '../mvcc/read-txn.ts';
 import { responseBytes } from '../mvcc/response-size.ts';
-import { planTxn, type TxnPlan } from '../mvcc/txn.ts';
 import { applyAlarm } from './commands/alarm.ts';
 import { applyAuth } from './commands/auth.ts';
 import { applyClusterFormat, STATE_HASH_FORMAT } from './commands/cluster-format.ts';
@@ -30,9 +31,10 @@ import { applyPut } from './commands/put.ts';
 import { applyRevisionRaise } from './commands/revision-raise.ts';
 import { applyStateHashMark, applyStateHashVote } from './commands/state-hash.ts';
 import { applyTakeover } from './commands/takeover.ts';
-import { applyTxn, txnNeeds } from './commands/txn.ts';
+import { applyTxn } from './commands/txn.ts';
 import type { ActiveAlarm, Applied, Checkpoint, EntryWrites, Machine, RangePlan } from './machine.ts';
 import { type MachineMemory, memoryOf } from './memory-size.ts';
+import { needsOf } from './needs.ts';
 import { checkCommand } from './permitted.ts';
 import { refusalOf, usedBytes } from './quota.ts';
 import { appliedRow, confRow, memberRow, stateHashRow } from './rows.ts';
@@ -72,7 +74,6 @@ export class ReplicatedMachine implements Machine {
   /** Where the rows of the last entry begin, and whether they were hashed. */
   #firstRow = 0;
   #isHashed = false;
-  #hasValues = true;
 
   constructor(state: State, { format = COMMAND_FORMAT }: Pick<MachineOptions, 'format'>) {
     this.#state = state;
@@ -104,27 +105,37 @@ export class ReplicatedMachine implements Machine {
     return this.#state.stateHash;
   }
 
+  get largestValueBytes(): number {
+    return this.#state.store.largestBytes;
+  }
+
   get takeover(): TakeoverRow {
     return this.#state.takeover;
   }
 
-  needs(entry: Entry): readonly RevisionPair[] {
+  needs(entry: Entry, input: EntryInput): readonly Need[] {
     if (entry.type !== 'normal') return NOTHING;
-    const command = openCommand(entry.data, this.#format);
+    const state = this.#state;
+    const command =
+      this.#openedOf === entry && this.#opened !== undefined ? this.#opened : openCommand(entry.data, this.#format);
     this.#opened = command;
     this.#openedOf = entry;
-    return command.type === 'command' && command.body.case === 'txn'
-      ? txnNeeds(this.#state, command.body.txn)
-      : NOTHING;
+    if (command.type !== 'command') return NOTHING;
+    state.store.input = input;
+    const needs = needsOf(state, command.body);
+    state.store.input = NO_INPUT;
+    return needs.length === 0 || errorOf(state, command) === undefined ? needs : NOTHING;
   }
 
-  apply(entry: Entry, values: readonly Uint8Array[]): Applied {
+  apply(entry: Entry, input = NO_INPUT): Applied {
     const state = this.#state;
     assert(entry.index === state.applied + 1, 'entries are applied in order, each once');
     this.#confChange = undefined;
     this.#firstRow = state.rows.length;
     const opened = this.#open(entry);
-    const effect = entry.type === 'conf' ? this.#applyConf(entry, opened) : this.#applyCommand(opened, values, entry);
+    state.store.input = input;
+    const effect = entry.type === 'conf' ? this.#applyConf(entry, opened) : this.#applyCommand(opened, entry);
+    state.store.input = NO_INPUT;
     this.#isHashed = effect.isUnhashed !== true && state.clusterFormat >= STATE_HASH_FORMAT;
     if (this.#isHashed) state.stateHash.add(entry.index, state.rows, this.#firstRow);
     state.applied = entry.index;
@@ -162,13 +173,11 @@ export class ReplicatedMachine implements Machine {
   }
 
   range(request: RangeRequest): RangePlan {
-    if (!this.#hasValues) return { type: 'error', error: new StoreError('TIMEOUT_WAIT_APPLIED') };
     return planRange(this.#state.store, request);
   }
 
   readTxn(request: TxnRequest): TxnPlan {
-    if (!this.#hasValues) return { type: 'error', error: new StoreError('TIMEOUT_WAIT_APPLIED') };
-    return planTxn(this.#state.store, this.#state.lessor, request);
+    return planTxn(this.#state.store, request);
   }
 
   history(
@@ -230,23 +239,27 @@ export class ReplicatedMachine implements Machine {
   }
 
   checkpoint(): Checkpoint | undefined {
-    const { store, compaction, applied, appliedTerm, rows } = this.#state;
-    if (rows.length > 0 || !compaction.isDone || !this.#hasValues) return undefined;
+    const { store, compaction, applied, appliedTerm } = this.#state;
+    if (compaction.isOwing) return undefined;
     const { revision, compactRevision } = store;
     return { applied, appliedTerm, revision, compactRevision, blocks: checkpointBlocks(store) };
   }
 
-  discardValues(): void {
-    this.#hasValues = false;
-    this.#state.store.slabs.discard();
+  limitCache(limitBytes: number): void {
+    this.#state.store.slabs.limit(limitBytes);
   }
 
-  get hasValues(): boolean {
-    return this.#hasValues;
+  cache(at: RevisionPair, value: Uint8Array, options: { readonly displaces: boolean }): void {
+    this.#state.store.cache(at, value, options);
+  }
+
+  cacheState(): { readonly limitBytes: number; readonly uncachedBytes: number } {
+    const { limitBytes, uncachedBytes } = this.#state.store.slabs;
+    return { limitBytes, uncachedBytes };
   }
 
   check(): void {
-    if (this.#hasValues) this.#state.store.check();
+    this.#state.store.check();
   }
 
   size(): { readonly keys: number; readonly liveBytes: number; readonly usedBytes: number } {
@@ -277,12 +290,11 @@ export class ReplicatedMachine implements Machine {
     return opened;
   }
 
-  #applyCommand(opened: OpenedCommand, values: readonly Uint8Array[], { index }: Entry): Effect {
+  #applyCommand(opened: OpenedCommand, { index }: Entry): Effect {
     if (opened.type === 'unknown') return notUnderstood(opened.reason);
     if (opened.type !== 'command') return NO_EFFECT;
-    const { body, identity, quotaBytes } = opened;
-    const error = checkCommand(this.#state, identity, body) ?? refusalOf(this.#state, body, quotaBytes);
-    return error === undefined ? dispatch(this.#state, body, values, index) : { outcome: { type: 'error', error } };
+    const error = errorOf(this.#state, opened);
+    return error === undefined ? dispatch(this.#state, opened.body, index) : { outcome: { type: 'error', error } };
   }
 
   #applyConf(entry: Entry, opened: OpenedCommand): Effect {
@@ -306,14 +318,22 @@ const REFUSED: ConfChange = { transition: 'auto', changes: [], context: EMPTY_BY
 
 const NO_EFFECT: Effect = { outcome: { type: 'none' } };
 
-function dispatch(state: State, body: CommandBody, values: readonly Uint8Array[], index: number): Effect {
+/** Returns the error of a command that its user may not run, or that an alarm or the quota forbids. */
+function errorOf(
+  state: State,
+  { body, identity, quotaBytes }: Extract<OpenedCommand, { type: 'command' }>,
+): StoreError | undefined {
+  return checkCommand(state, identity, body) ?? refusalOf(state, body, quotaBytes);
+}
+
+function dispatch(state: State, body: CommandBody, index: number): Effect {
   switch (body.case) {
     case 'put':
       return applyPut(state, body.put);
     case 'deleteRange':
       return applyDeleteRange(state, body.deleteRange);
     case 'txn':
-      return applyTxn(state, body.txn, values);
+      return applyTxn(state, body.txn);
     case 'compaction':
       return applyCompact(state, body.compaction);
     case 'revisionRaise':

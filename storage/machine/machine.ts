@@ -17,28 +17,26 @@ import type {
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { BackendOp, Keyspace } from '../backend/backend.ts';
-import type { CheckpointBlock, StoredBlock } from '../mvcc/checkpoint.ts';
 import type { HashKv } from '../mvcc/hash.ts';
 import type { HistoryRow } from '../mvcc/history.ts';
 import type { Repack } from '../mvcc/keys.ts';
-import type { RangeAnswer, RevisionPair } from '../mvcc/range.ts';
-import type { TxnPlan } from '../mvcc/txn.ts';
+import type { EntryInput, Need, RevisionPair } from '../mvcc/loaded-values.ts';
+import type { RangeAnswer } from '../mvcc/range.ts';
+import type { TxnPlan } from '../mvcc/read-txn.ts';
 import type { ActiveAlarm } from './alarms.ts';
 import type { MachineMemory } from './memory-size.ts';
 import type { StateHashView } from './state-hash.ts';
 
-export type { CheckpointBlock, StoredBlock } from '../mvcc/checkpoint.ts';
 export type { HashKv } from '../mvcc/hash.ts';
 export type { HistoryRow } from '../mvcc/history.ts';
-export type { RevisionPair } from '../mvcc/range.ts';
-export type { StoredBytes } from '../mvcc/slabs.ts';
-export type { TxnPlan } from '../mvcc/txn.ts';
+export type { RevisionPair } from '../mvcc/loaded-values.ts';
+export type { TxnPlan } from '../mvcc/read-txn.ts';
 export type { ActiveAlarm } from './alarms.ts';
 
 /** One change, ready to be matched against watchers: `key` is the byte string of the key inside `event.kv`. */
 export interface StoreEvent {
   readonly key: string;
-  /** `prevKv` is set whenever there was a previous value. The watch module omits it unless a watcher requested it. */
+  /** `prevKv` is set whenever there was a previous value, and is empty if that was not loaded. */
   readonly event: Event;
 }
 
@@ -106,8 +104,8 @@ export interface Divergence {
 
 /**
  * The plan of a Range. Values that are not in memory are listed, so that the driver can fetch them in one batch and
- * call `finish`. Before fetching, call `takeWrites` and wait until all taken writes are written. A value that is still
- * missing was compacted in the meantime: fail with COMPACTED.
+ * call `finish`. Before fetching, call `takeWrites` and wait until all taken writes are written. If a value is still
+ * missing, it was compacted in the meantime: plan again.
  */
 export type RangePlan = RangeAnswer;
 
@@ -125,16 +123,21 @@ export interface Machine {
   /** The newest command format that all members understand, and so the newest that may be proposed. */
   readonly clusterFormat: number;
   readonly stateHash: StateHashView;
+  /** An upper bound on the size of every encoded KeyValue in the history. */
+  readonly largestValueBytes: number;
   /** The state of the takeover that founded this store, or the phase NONE. */
   readonly takeover: TakeoverRow;
 
   /**
-   * Returns the old revisions that apply() needs for this entry, usually none. The driver fetches them as for a
-   * RangePlan. Call it immediately before apply() of the same entry.
+   * Returns the values that this entry reads and that are neither cached nor in `input`, usually none. The driver fetches
+   * them as for a RangePlan, adds them to `input`, and asks again, because a value can decide what else is read.
    */
-  needs(entry: Entry): readonly RevisionPair[];
-  /** Applies an entry. `values` are those that needs() requested, in order. `entry.data` is not retained. */
-  apply(entry: Entry, values: readonly Uint8Array[]): Applied;
+  needs(entry: Entry, input: EntryInput): readonly Need[];
+  /**
+   * Applies an entry, in the same turn in which needs() has named no value but optional ones. The outcome, the writes
+   * and the events' new values do not depend on the cache or on `input`. `entry.data` is not retained.
+   */
+  apply(entry: Entry, input?: EntryInput): Applied;
   /**
    * Returns the change to pass to Raft's applyConfChange: the entry's own or, if the machine rejected it, one that Raft
    * rejects too. Call it immediately after apply(). Returns undefined unless the entry was a `conf` entry.
@@ -192,17 +195,15 @@ export interface Machine {
   /** Returns the NO_SPACE or CORRUPT error that the command would get now under `quotaBytes` (0: unlimited), if any. */
   refusal(body: CommandBody, quotaBytes: number): StoreError | undefined;
 
-  /**
-   * Returns a checkpoint, or undefined while writes or a compaction are pending, because those exist only in memory.
-   */
+  /** Returns a checkpoint, or undefined while a restored machine still has compacted rows to delete. */
   checkpoint(): Checkpoint | undefined;
 
-  /**
-   * Frees the values of a machine that is being replaced. Afterwards `range` and `readTxn` return an error, and
-   * `apply` and `history` must not be called.
-   */
-  discardValues(): void;
-  readonly hasValues: boolean;
+  /** Sets the memory for values, and evicts what exceeds it. A new machine has no limit. */
+  limitCache(limitBytes: number): void;
+  /** Caches a fetched value if it is still the newest of its key. Only with `displaces` may it evict others. */
+  cache(at: RevisionPair, value: Uint8Array, options: { readonly displaces: boolean }): void;
+  /** Returns the limit of the cache, and the live bytes that are only in the backend. */
+  cacheState(): { readonly limitBytes: number; readonly uncachedBytes: number };
 
   /** Asserts the invariants of the in-memory state. It visits every key, so it is meant for tests and the simulator. */
   check(): void;
@@ -224,13 +225,17 @@ export interface MachineRestore {
   row(space: Keyspace, key: Uint8Array, value: Uint8Array): void;
   /** The applied position according to the `meta` rows. */
   readonly applied: { readonly index: number; readonly term: number };
+  readonly compactRevision: number;
   /**
-   * Switches from `revision` rows to checkpoint blocks. Returns false, and changes nothing, if the checkpoint does not
-   * match the rows restored so far.
+   * Takes the revisions up to `of.revision` from checkpoint blocks. The later `revision` rows follow the blocks, and none
+   * of them may have been deleted. Returns false, and changes nothing, if the checkpoint is ahead of the rows so far.
    */
   beginBlocks(of: CheckpointOf): boolean;
   /** Errors: CORRUPT if the block is invalid. */
-  block(block: StoredBlock): void;
+  block(block: Uint8Array): void;
+  /** The memory of the state so far. */
+  memory(): MachineMemory;
+  limitCache: Machine['limitCache'];
   finish(): Machine;
 }
 
@@ -242,9 +247,9 @@ export interface CheckpointOf {
   readonly compactRevision: number;
 }
 
-/** The in-memory revisions of a state. The blocks must be consumed before another entry is applied. */
+/** The index of a state. The blocks must be consumed before the next entry, compaction step or repack. */
 export interface Checkpoint extends CheckpointOf {
-  readonly blocks: Iterable<CheckpointBlock>;
+  readonly blocks: Iterable<Uint8Array>;
 }
 
 /** Leases and the compact revision must be known before the revisions that refer to them. */

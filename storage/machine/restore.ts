@@ -12,13 +12,13 @@ import { decodeMember } from '../../proto/gen/etcd.ts';
 import { WireError } from '../../proto/reader.ts';
 import type { ConfState } from '../../raft/types.ts';
 import type { Keyspace } from '../backend/backend.ts';
-import type { StoredBlock } from '../mvcc/checkpoint.ts';
 import { CheckpointRestore } from '../mvcc/checkpoint-restore.ts';
 import { type RestoreOptions, StoreRestore } from '../mvcc/restore.ts';
 import { readUint64 } from '../mvcc/revision-key.ts';
 import { restoreAuthRow } from './auth-rows.ts';
 import { type MachineOptions, ReplicatedMachine } from './create.ts';
 import { type CheckpointOf, type Machine, type MachineRestore, RESTORE_ORDER } from './machine.ts';
+import { type MachineMemory, memoryOf } from './memory-size.ts';
 import { META, readApplied, removedIdOf } from './rows.ts';
 import { State } from './state.ts';
 
@@ -29,7 +29,7 @@ export function beginRestore(options: MachineOptions & RestoreOptions = {}): Mac
 
 class Restore implements MachineRestore {
   readonly #state = new State();
-  readonly #revisions: StoreRestore;
+  #revisions: StoreRestore;
   readonly #options: MachineOptions;
   #stage = 0;
   #blocks: CheckpointRestore | undefined;
@@ -52,22 +52,41 @@ class Restore implements MachineRestore {
     return { index: this.#state.applied, term: this.#state.appliedTerm };
   }
 
+  get compactRevision(): number {
+    return this.#state.store.compactRevision;
+  }
+
   beginBlocks({ applied, appliedTerm, revision, compactRevision }: CheckpointOf): boolean {
     const state = this.#state;
-    if (applied !== state.applied || appliedTerm !== state.appliedTerm) return false;
-    if (compactRevision !== state.store.compactRevision) return false;
+    if (applied > state.applied || appliedTerm > state.appliedTerm || compactRevision > this.compactRevision)
+      return false;
+    const isSame = appliedTerm === state.appliedTerm && compactRevision === this.compactRevision;
+    if (applied === state.applied && !isSame) return false;
     this.#blocks = new CheckpointRestore(state.store, revision);
     return true;
   }
 
-  block(block: StoredBlock): void {
+  block(block: Uint8Array): void {
     if (this.#blocks?.block(block) !== true) throw new StoreError('CORRUPT', 'a block of the checkpoint is invalid');
+    if (this.#blocks.isWhole) this.#revisions = new StoreRestore(this.#state.store, {});
+  }
+
+  memory(): MachineMemory {
+    return memoryOf(this.#state, this.#revisions.unorderedKeys);
+  }
+
+  limitCache(limitBytes: number): void {
+    this.#state.store.slabs.limit(limitBytes);
   }
 
   finish(): Machine {
-    if (this.#blocks === undefined) this.#state.compaction.owe(this.#revisions.finish());
-    else if (!this.#blocks.finish()) throw new StoreError('CORRUPT', 'blocks of the checkpoint are missing');
+    this.#assertWhole();
+    this.#state.compaction.owe(this.#revisions.finish());
     return new ReplicatedMachine(this.#state, this.#options);
+  }
+
+  #assertWhole(): void {
+    if (this.#blocks?.isWhole === false) throw new StoreError('CORRUPT', 'blocks of the checkpoint are missing');
   }
 
   /** Enforces RESTORE_ORDER. Keyspaces that are not listed there may appear anywhere. */
@@ -82,6 +101,7 @@ class Restore implements MachineRestore {
     const { alarms, lessor, membership } = this.#state;
     switch (space) {
       case 'revision':
+        this.#assertWhole();
         return this.#revisions.row(key, value);
       case 'lease': {
         const { ID, TTL } = decodeLeaseRow(value);

@@ -4,11 +4,7 @@ import type { ChangeLog } from './change-log.ts';
 import type { KeyId } from './key-records.ts';
 import { parseKeyValue } from './key-value.ts';
 import type { Keys } from './keys.ts';
-
-/** The in-memory values of live keys. `view` returns the encoded KeyValue. */
-interface Values {
-  view(id: KeyId): Uint8Array;
-}
+import type { Slabs } from './slabs.ts';
 
 /** The range of valid revisions. Every revision above `compactRevision` is in the change log. */
 interface RevisionBounds {
@@ -20,15 +16,19 @@ interface RevisionBounds {
  * Asserts that every key can be found, that its record agrees with its value, and that the change log matches the keys'
  * revisions.
  */
-export function checkKeys(keys: Keys, values: Values, changes: ChangeLog, bounds: RevisionBounds): void {
+export function checkKeys(keys: Keys, slabs: Slabs, changes: ChangeLog, bounds: RevisionBounds): void {
   keys.live.check();
   keys.dead.check();
   const known = new Set<string>();
+  let liveBytes = 0;
   for (const cursor = keys.live.cursor(''); cursor.valid; cursor.next()) {
     assert(keys.records.exists(cursor.id), 'a live key has a value');
-    checkNewest(keys, values, cursor.id, bounds.revision);
+    checkNewest(keys, cursor.id, bounds.revision);
+    if (slabs.isCached(cursor.id)) checkValue(keys, cursor.id, slabs.view(cursor.id));
+    liveBytes += keys.records.length(cursor.id);
     addRevisions(keys, cursor.id, bounds.compactRevision, known);
   }
+  assert(liveBytes === slabs.liveBytes, 'the bytes of all live keys are counted');
   for (const cursor = keys.dead.cursor(''); cursor.valid; cursor.next()) {
     assert(!keys.records.exists(cursor.id), 'a dead key has no value');
     const list = keys.records.older(cursor.id);
@@ -39,14 +39,10 @@ export function checkKeys(keys: Keys, values: Values, changes: ChangeLog, bounds
   checkChanges(changes, known, bounds);
 }
 
-function checkNewest(keys: Keys, values: Values, id: KeyId, revision: number): void {
-  const { records, lists } = keys;
-  const name = records.name(id);
-  assert(keys.find(name) === id, 'a key is found by its name');
-  const bytes = values.view(id);
+function checkValue({ records }: Keys, id: KeyId, bytes: Uint8Array): void {
   const fields = parseKeyValue(bytes);
   assert(fields !== undefined, 'a live key has an encoded value');
-  assert(byteStringAt(bytes, fields.keyStart, fields.keyEnd) === name, 'a value is that of its key');
+  assert(byteStringAt(bytes, fields.keyStart, fields.keyEnd) === records.name(id), 'a value is that of its key');
   const { createRevision, modRevision, version, lease } = fields;
   const isSame =
     createRevision === records.createRevision(id) &&
@@ -54,6 +50,16 @@ function checkNewest(keys: Keys, values: Values, id: KeyId, revision: number): v
     version === records.version(id) &&
     lease === records.lease(id);
   assert(isSame, 'the record of a key and its value have the same numbers');
+}
+
+function checkNewest(keys: Keys, id: KeyId, revision: number): void {
+  const { records, lists } = keys;
+  assert(keys.find(records.name(id)) === id, 'a key is found by its name');
+  const [createRevision, modRevision, version] = [
+    records.createRevision(id),
+    records.modRevision(id),
+    records.version(id),
+  ];
   assert(createRevision <= modRevision && modRevision <= revision && version >= 1, 'the numbers of a key are possible');
   const list = records.older(id);
   const length = lists.length(list);

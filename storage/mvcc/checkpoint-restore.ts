@@ -1,16 +1,14 @@
 import { assert } from '../../base/assert.ts';
 import { utf8Text } from '../../base/bytes.ts';
-import { BLOCK_OF, type StoredBlock } from './checkpoint.ts';
+import { BLOCK_OF } from './checkpoint.ts';
 import { Columns } from './columns.ts';
-import type { KeyId } from './key-records.ts';
-import type { StoredBytes } from './slabs.ts';
 import type { Store } from './store.ts';
 
-/** The number of columns in a block's head, by block kind. */
-const COLUMNS: readonly number[] = [2, 2, 2, 4, 3];
+/** The number of columns in a block, by block kind. */
+const COLUMNS: readonly number[] = [2, 2, 4, 1];
 
 /**
- * Rebuilds a store from checkpoint blocks and takes ownership of their memory. Values are loaded on demand. The caller
+ * Rebuilds a store from checkpoint blocks and takes ownership of their memory. No value is cached. The caller
  * must have verified the blocks' checksums. The store must be empty except for its compact revision.
  */
 export class CheckpointRestore {
@@ -30,24 +28,35 @@ export class CheckpointRestore {
   }
 
   /** Restores a block. Returns false if it is invalid. */
-  block({ head, values }: StoredBlock): boolean {
-    const columns = Columns.open(head);
+  block(block: Uint8Array): boolean {
+    const columns = Columns.open(block);
     const [kind = -1, ...numbers] = columns?.words() ?? [];
-    if (columns === undefined || columns.count !== COLUMNS[kind] || kind < this.#kind) return false;
+    if (columns === undefined || columns.count !== COLUMNS[kind] || kind < this.#kind || this.isWhole) return false;
     if (kind > BLOCK_OF.piece && this.#kind <= BLOCK_OF.piece && !this.#restoreKeys()) return false;
     this.#kind = kind;
-    if (kind === BLOCK_OF.slab) return this.#addSlab(numbers, columns, values);
-    if (values.sizeBytes > 0) return false;
     if (kind === BLOCK_OF.numbers) return this.#addNumbers(columns.bytes());
     if (kind === BLOCK_OF.piece) return this.#addPiece(numbers, columns.bytes());
-    return kind === BLOCK_OF.changes ? this.#addChanges(columns) : this.#addLeases(columns);
+    if (kind === BLOCK_OF.changes) return this.#addChanges(columns);
+    this.#store.largestBytes = numbers[0] ?? Number.POSITIVE_INFINITY;
+    this.#registerLiveKeys();
+    return true;
   }
 
-  /** Completes the restore. Returns false if blocks are missing. */
-  finish(): boolean {
-    this.#store.revision = Math.max(this.#revision, this.#store.compactRevision);
-    this.#store.slabs.endRestore();
-    return this.#kind === BLOCK_OF.leases;
+  /** Whether the last block is restored. */
+  get isWhole(): boolean {
+    return this.#kind === BLOCK_OF.end;
+  }
+
+  /** The records still name the slabs of the process that saved them. */
+  #registerLiveKeys(): void {
+    const store = this.#store;
+    const { records, live } = store.keys;
+    for (const cursor = live.cursor(''); cursor.valid; cursor.next()) {
+      const { id } = cursor;
+      store.slabs.placeUncached(id, records.length(id));
+      if (records.hasLease(id)) store.attach(records.lease(id), id);
+    }
+    store.revision = this.#revision;
   }
 
   #addNumbers(bytes: Uint8Array): boolean {
@@ -71,11 +80,6 @@ export class CheckpointRestore {
     }
   }
 
-  #addSlab([number = 0, liveBytes = 0]: readonly number[], columns: Columns, values: StoredBytes): boolean {
-    const owners = columns.words();
-    return this.#areKeys(owners) && this.#store.slabs.restore({ number, liveBytes, owners }, values);
-  }
-
   #addChanges(columns: Columns): boolean {
     const mains = columns.floats();
     const details = columns.floats();
@@ -86,14 +90,6 @@ export class CheckpointRestore {
       this.#previousMain = main;
     }
     this.#store.changes.appendAll({ mains, details, keys });
-    return true;
-  }
-
-  #addLeases(columns: Columns): boolean {
-    const ids = columns.words();
-    const leases = columns.bigints();
-    if (ids.length !== leases.length || !this.#areKeys(ids)) return false;
-    for (const [i, id] of ids.entries()) this.#store.attach(leases[i] as bigint, id as KeyId);
     return true;
   }
 

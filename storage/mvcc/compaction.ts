@@ -35,6 +35,11 @@ export class Compaction {
     return this.#owed.isEmpty && !this.#pending();
   }
 
+  /** Whether deletes are pending that the index no longer implies. */
+  get isOwing(): boolean {
+    return !this.#owed.isEmpty;
+  }
+
   /** Called once the compact revision has been handed to the backend, so that deletes can be written after it. */
   allow(revision: number): void {
     if (revision <= this.#allowed) return;

@@ -1,21 +1,38 @@
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type Compare, CompareResult, CompareTarget } from '../../proto/gen/etcd.ts';
-import { type KeyId, NO_KEY } from './key-records.ts';
+import type { KeyId } from './key-records.ts';
 import { valueBytes } from './key-value.ts';
+import type { RevisionPair } from './loaded-values.ts';
 import { liveKeys } from './range.ts';
 import type { Store } from './store.ts';
 
+/** Compares that hold so far, and depend on values in the backend. */
+export interface ComparesFetch {
+  readonly revisions: readonly RevisionPair[];
+  /** Reports whether the compares hold, given the encoded KeyValues of `revisions` in their order. */
+  readonly finish: (values: readonly Uint8Array[]) => boolean;
+}
+
 /**
- * Reports whether every key in the range satisfies the compare. A missing key has zero fields and fails any value
- * compare.
+ * Reports whether every key in the range of each compare satisfies it, unless that depends on values in the backend. A
+ * missing key has zero fields and fails any value compare.
  */
-export function holds(store: Store, compare: Compare): boolean {
-  if (compare.rangeEnd === '') {
-    const id = store.keys.findLive(compare.key);
-    return id === NO_KEY ? holdsForMissing(compare) : holdsFor(store, compare, id);
+export function planCompares(store: Store, compares: readonly Compare[]): boolean | ComparesFetch {
+  const open: { readonly compare: Compare; readonly at: RevisionPair }[] = [];
+  for (const compare of compares) {
+    const ids = liveKeys(store, compare.key, compare.rangeEnd, 0);
+    if (ids.length === 0 && !holdsForMissing(compare)) return false;
+    for (const id of ids) {
+      const holds = holdsFor(store, compare, id);
+      if (holds === false) return false;
+      if (holds === undefined) open.push({ compare, at: store.locate(id) });
+    }
   }
-  const ids = liveKeys(store, compare.key, compare.rangeEnd, 0);
-  return ids.length === 0 ? holdsForMissing(compare) : ids.every((id) => holdsFor(store, compare, id));
+  if (open.length === 0) return true;
+  return {
+    revisions: open.map(({ at }) => at),
+    finish: (values) => open.every(({ compare }, i) => holdsForValue(compare, values[i] as Uint8Array)),
+  };
 }
 
 function holdsForMissing(compare: Compare): boolean {
@@ -24,19 +41,24 @@ function holdsForMissing(compare: Compare): boolean {
   return satisfies(compare.result, -numberOperand(compare));
 }
 
-function holdsFor(store: Store, compare: Compare, id: KeyId): boolean {
+/** Returns undefined if the key's value must be loaded first. */
+function holdsFor(store: Store, compare: Compare, id: KeyId): boolean | undefined {
   const { target, result } = compare;
   const { records } = store.keys;
   if (target === CompareTarget.MOD) return satisfies(result, records.modRevision(id) - numberOperand(compare));
   if (target === CompareTarget.VALUE) {
-    const value = compare.targetUnion?.case === 'value' ? compare.targetUnion.value : EMPTY_BYTES;
-    return satisfies(result, compareBytes(valueBytes(store.view(id)), value));
+    const kv = store.value(id);
+    return kv && holdsForValue(compare, kv);
   }
   if (target === CompareTarget.CREATE) return satisfies(result, records.createRevision(id) - numberOperand(compare));
   if (target === CompareTarget.VERSION) return satisfies(result, records.version(id) - numberOperand(compare));
   if (target === CompareTarget.LEASE) return satisfies(result, orderOf(records.lease(id), leaseOperand(compare)));
   // An unknown target compares equal, as in etcd.
   return satisfies(result, 0);
+}
+
+function holdsForValue({ result, targetUnion: operand }: Compare, kv: Uint8Array): boolean {
+  return satisfies(result, compareBytes(valueBytes(kv), operand?.case === 'value' ? operand.value : EMPTY_BYTES));
 }
 
 /** Returns the compare's numeric operand, or zero if its type does not match the target. */

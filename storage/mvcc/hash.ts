@@ -3,7 +3,8 @@ import { crc32c } from '../../base/crc32c.ts';
 import type { StoreError } from '../../base/store-error.ts';
 import { NO_KEY } from './key-records.ts';
 import { parseKeyValue } from './key-value.ts';
-import { countAt, type RevisionPair, revisionError, versionAt } from './range.ts';
+import type { RevisionPair } from './loaded-values.ts';
+import { countAt, revisionError, versionAt } from './range.ts';
 import { decodeRevisionKey, etcdRevisionKey } from './revision-key.ts';
 import type { Store } from './store.ts';
 

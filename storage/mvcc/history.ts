@@ -1,6 +1,7 @@
 import type { KeyId } from './key-records.ts';
 import { encodeTombstone } from './key-value.ts';
-import { endOf, isWithin, type RevisionPair, versionAt } from './range.ts';
+import type { RevisionPair } from './loaded-values.ts';
+import { endOf, isWithin, versionAt } from './range.ts';
 import type { RevisionList, RevisionLists } from './revision-lists.ts';
 import type { Store } from './store.ts';
 
@@ -61,7 +62,7 @@ function rowOf(store: Store, position: number, main: number, id: KeyId): History
     sub,
     key,
     tombstone,
-    kv: tombstone ? encodeTombstone(key, main) : isNewest ? store.view(id) : undefined,
+    kv: tombstone ? encodeTombstone(key, main) : isNewest ? store.value(id) : undefined,
     prev: main <= compactRevision ? undefined : versionAt(lists, list, main - 1),
   };
 }

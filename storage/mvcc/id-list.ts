@@ -3,14 +3,8 @@ const NONE = new Uint32Array(0);
 
 /** A growable list of ids, in insertion order. */
 export class IdList {
-  #ids: Uint32Array;
-  #length: number;
-
-  /** Takes ownership of `first`, the initial contents. */
-  constructor(first: Uint32Array = NONE) {
-    this.#ids = first;
-    this.#length = first.length;
-  }
+  #ids = NONE;
+  #length = 0;
 
   /** A view of the current contents. */
   get all(): Uint32Array {

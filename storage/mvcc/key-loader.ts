@@ -30,6 +30,10 @@ export class KeyLoader implements KeyIndex {
     this.#hints = keys.hints;
   }
 
+  get count(): number {
+    return this.#count;
+  }
+
   find(name: string): KeyId {
     const hash = hashOf(name);
     this.#name = name;

@@ -39,8 +39,8 @@ export interface RecordNumbers {
 }
 
 /**
- * Per-key metadata: a 64-byte record plus the name. A live key has its newest value in the slabs, the fields of its
- * newest revision here, and a list of older revisions. A dead key has only that list. Invariants of a live key:
+ * Per-key metadata: a 64-byte record plus the name. A live key has the fields and size of its newest revision, the
+ * place of that value in the cache, and a list of older revisions. A dead key has only that list. Invariants of a live key:
  * createRevision <= modRevision, version >= 1, and everything in `older` precedes (modRevision, modSub).
  */
 export class KeyRecords implements Places, Imaged<RecordNumbers> {

@@ -2,15 +2,20 @@ import { assert } from '../../base/assert.ts';
 
 /** The limits of the multi-version store. */
 export const MVCC_LIMITS = {
-  /** Sizes of the slabs that hold the newest values. New slabs grow with the amount of live data. */
+  /** Sizes of the slabs that cache the newest values. New slabs grow with the cache. */
   minSlabBytes: 64 * 1024,
   maxSlabBytes: 1024 * 1024,
   /** A value larger than this gets a slab of its own size. */
   ownSlabBytes: 128 * 1024,
   /** Tolerated ratio of dead to live bytes. Above it, the emptiest slabs are evacuated. */
   maxDeadShare: 0.2,
-  /** Upper bound on the number of a restored slab, far above that of any real store. */
-  maxSlabs: 16 * 1024 * 1024,
+  /** A small cache uses smaller slabs, so that it has this many and one eviction does not empty it. */
+  minSlabs: 8,
+  /**
+   * The previous values that one write copies for its events, so that they keep no evicted slab in memory. A larger
+   * revision does not stay among the recent events (watch/limits.ts).
+   */
+  maxCopiedBytes: 8 * 1024 * 1024,
   /** Maximum slabs evacuated at once, which bounds the pause. The rest wait for a later write. */
   maxEvacuations: 8,
   /** Changes in one block of a checkpoint. */

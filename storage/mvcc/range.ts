@@ -1,19 +1,15 @@
 import type { Revision } from '../../base/brand.ts';
-import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { allocateBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { type RangeRequest, SortOrder, SortTarget } from '../../proto/gen/etcd.ts';
 import type { KeyCursor } from './key-cursor.ts';
 import { type KeyId, type KeyRecords, NO_KEY } from './key-records.ts';
-import { type KeyValueFields, parseKeyValue, withoutValue } from './key-value.ts';
+import { keyValueSize, withoutValue, writeKeyValue } from './key-value.ts';
 import type { Keys } from './keys.ts';
+import type { RevisionPair } from './loaded-values.ts';
 import type { RevisionList, RevisionLists } from './revision-lists.ts';
+import { fieldsOf, hasFilter, type Selection, select, usesFields } from './select.ts';
 import type { Store } from './store.ts';
-
-/** A revision in the backend: `main` identifies the transaction, and `sub` the change within it. */
-export interface RevisionPair {
-  readonly main: number;
-  readonly sub: number;
-}
 
 /**
  * The result of a Range. `kvs` are encoded KeyValues. `revision` is the store's, for the header, not the requested one.
@@ -55,15 +51,88 @@ export function planRange(store: Store, request: RangeRequest): RangeAnswer {
   const count = single === undefined ? countAt(store, request.key, request.rangeEnd, at) : single.length;
   if (request.countOnly) return { type: 'ready', kvs: [], more: false, count, revision: current as Revision };
   const found = single ?? gather(store, request, at, count);
-  const wanted = found.filter((entry): entry is RevisionPair => typeof entry !== 'number');
+  const early = selectInIndex(store, found, request);
+  const items = early?.items ?? found;
+  const skipsValues = request.keysOnly && early !== undefined;
   // Take the views now, so that a write before `finish` is not visible.
-  const views = found.map((entry) => (typeof entry === 'number' ? store.view(entry) : undefined));
+  const views = items.map((entry) => inMemory(store, entry) ?? (skipsValues ? fromIndex(store, entry) : undefined));
   const finish = (values: readonly Uint8Array[]): RangeResult => {
     let next = 0;
-    const kvs = views.map((view) => view ?? values[next++] ?? EMPTY_BYTES);
-    return { type: 'ready', ...select(kvs, request), count, revision: current as Revision };
+    const all = views.map((view) => view ?? values[next++] ?? EMPTY_BYTES);
+    const { items: kvs, more } =
+      early === undefined ? select(all, request, fieldsOf) : { items: all, more: early.more };
+    return {
+      type: 'ready',
+      kvs: request.keysOnly ? kvs.map(withoutValue) : kvs,
+      more,
+      count,
+      revision: current as Revision,
+    };
   };
-  return wanted.length === 0 ? finish([]) : { type: 'fetch', revisions: wanted, finish };
+  if (!views.includes(undefined)) return finish([]);
+  const revisions = items
+    .filter((_, i) => views[i] === undefined)
+    .map((entry) => (typeof entry === 'number' ? store.locate(entry) : entry));
+  return { type: 'fetch', revisions, finish };
+}
+
+/**
+ * Returns the live keys whose values a Range of the newest revision can read once the keys for which `isChanged` holds
+ * have changed or are deleted. `changedKeys` is an upper bound on their number.
+ */
+export function keysReadAfter(
+  store: Store,
+  request: RangeRequest,
+  { changedKeys, isChanged }: { readonly changedKeys: number; readonly isChanged: (id: KeyId) => boolean },
+): readonly KeyId[] {
+  const { key, rangeEnd, limit, sortTarget } = request;
+  if (request.countOnly || (request.keysOnly && sortTarget !== SortTarget.VALUE)) return [];
+  // The unchanged keys keep their order, so only the first of them can be in the result.
+  const wider = {
+    ...request,
+    limit: limit > 0 ? limit + changedKeys + 1 : 0,
+    ...(isPlain(request) && { sortTarget: SortTarget.KEY }),
+  };
+  const found = gather(store, wider, undefined, countAt(store, key, rangeEnd, undefined));
+  const early = selectInIndex(store, found, wider);
+  const ids = ((early?.items ?? found) as readonly KeyId[]).filter((id) => !isChanged(id));
+  return early !== undefined && limit > 0 ? ids.slice(0, limit + 1) : ids;
+}
+
+/** Filters, sorts and limits keys by their records, or returns undefined if that needs their values. */
+function selectInIndex(
+  { keys: { records } }: Store,
+  found: readonly Found[],
+  request: RangeRequest,
+): Selection<Found> | undefined {
+  if (request.sortTarget === SortTarget.VALUE) return undefined;
+  if (usesFields(request) && found.some((entry) => typeof entry !== 'number')) return undefined;
+  return select(found, request, (entry) => ({
+    createRevision: records.createRevision(entry as KeyId),
+    modRevision: records.modRevision(entry as KeyId),
+    version: records.version(entry as KeyId),
+    value: EMPTY_BYTES,
+  }));
+}
+
+function inMemory(store: Store, entry: Found): Uint8Array | undefined {
+  return typeof entry === 'number' ? store.value(entry) : store.input.loaded.get(entry.main, entry.sub);
+}
+
+/** Returns the encoded KeyValue of a key's newest version without its value. The index lacks older versions. */
+function fromIndex({ keys: { records } }: Store, id: Found): Uint8Array | undefined {
+  if (typeof id !== 'number') return undefined;
+  const fields = [
+    records.name(id),
+    records.createRevision(id),
+    records.modRevision(id),
+    records.version(id),
+    EMPTY_BYTES,
+    records.lease(id),
+  ] as const;
+  const bytes = allocateBytes(keyValueSize(...fields));
+  writeKeyValue(bytes, 0, ...fields);
+  return bytes;
 }
 
 /** Returns COMPACTED or FUTURE_REVISION if `revision` is not readable. The compact revision itself is readable. */
@@ -152,15 +221,6 @@ export function isPlain(request: RangeRequest): boolean {
   return request.sortOrder !== SortOrder.DESCEND || request.revision <= 0;
 }
 
-function hasFilter(request: RangeRequest): boolean {
-  return (
-    request.minModRevision !== 0 ||
-    request.maxModRevision !== 0 ||
-    request.minCreateRevision !== 0 ||
-    request.maxCreateRevision !== 0
-  );
-}
-
 function oneKey({ keys }: Store, key: string, at: number | undefined): readonly Found[] {
   const id = keys.find(key);
   if (id === NO_KEY) return [];
@@ -207,66 +267,3 @@ function lastKeys({ keys }: Store, key: string, rangeEnd: string, limit: number)
   const stop = end === undefined ? keys.live.size : keys.live.rank(end);
   return taken(keys.live.cursorAt(stop - limit), limit);
 }
-
-/** Filters, sorts and limits `kvs`, which are in key order. */
-function select(
-  kvs: readonly Uint8Array[],
-  request: RangeRequest,
-): { readonly kvs: readonly Uint8Array[]; readonly more: boolean } {
-  let chosen = hasFilter(request) ? kvs.filter((kv) => passes(fieldsOf(kv), request)) : kvs;
-  if (request.sortTarget !== SortTarget.KEY) chosen = sorted(chosen, request);
-  else if (request.sortOrder === SortOrder.DESCEND) chosen = chosen.toReversed();
-  const more = request.limit > 0 && chosen.length > request.limit;
-  if (more) chosen = chosen.slice(0, request.limit);
-  return { kvs: request.keysOnly ? chosen.map(withoutValue) : chosen, more };
-}
-
-function passes(fields: KeyValueFields, request: RangeRequest): boolean {
-  const { modRevision, createRevision } = fields;
-  return (
-    (request.maxModRevision === 0 || modRevision <= request.maxModRevision) &&
-    (request.minModRevision === 0 || modRevision >= request.minModRevision) &&
-    (request.maxCreateRevision === 0 || createRevision <= request.maxCreateRevision) &&
-    (request.minCreateRevision === 0 || createRevision >= request.minCreateRevision)
-  );
-}
-
-interface Sortable {
-  readonly kv: Uint8Array;
-  readonly fields: KeyValueFields;
-}
-
-/** Sorts by the request's target, ascending by default. Ties stay in key order. */
-function sorted(kvs: readonly Uint8Array[], request: RangeRequest): readonly Uint8Array[] {
-  const sign = request.sortOrder === SortOrder.DESCEND ? -1 : 1;
-  const items = kvs.map((kv): Sortable => ({ kv, fields: fieldsOf(kv) }));
-  items.sort((a, b) => sign * compareBy(request.sortTarget, a, b));
-  return items.map((item) => item.kv);
-}
-
-function compareBy(target: number, a: Sortable, b: Sortable): number {
-  if (target === SortTarget.VERSION) return a.fields.version - b.fields.version;
-  if (target === SortTarget.CREATE) return a.fields.createRevision - b.fields.createRevision;
-  if (target === SortTarget.MOD) return a.fields.modRevision - b.fields.modRevision;
-  return compareBytes(valueIn(a), valueIn(b));
-}
-
-function valueIn(item: Sortable): Uint8Array {
-  return item.kv.subarray(item.fields.valueStart, item.fields.valueEnd);
-}
-
-function fieldsOf(kv: Uint8Array): KeyValueFields {
-  return parseKeyValue(kv) ?? NO_FIELDS;
-}
-
-const NO_FIELDS: KeyValueFields = {
-  keyStart: 0,
-  keyEnd: 0,
-  createRevision: 0,
-  modRevision: 0,
-  version: 0,
-  valueField: 0,
-  valueStart: 0,
-  valueEnd: 0,
-  lease: 0n,
-};

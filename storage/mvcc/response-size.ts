@@ -1,15 +1,25 @@
-import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../proto/gen/etcd.ts';
-import { NO_KEY } from './key-records.ts';
+import {
+  type Compare,
+  CompareTarget,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  SortTarget,
+  type TxnRequest,
+} from '../../proto/gen/etcd.ts';
+import { type KeyId, NO_KEY } from './key-records.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 import { countAt, endOf, isPlain } from './range.ts';
+import { usesFields } from './select.ts';
 import type { Store } from './store.ts';
 
 /** The fields of an encoded KeyValue besides its key and value. */
 const FIELD_BYTES = 32;
 
 /**
- * Estimates the memory that an operation and its encoded response would take now, without allocating any. It leaves out
- * the values of old revisions, whose size only the backend knows.
+ * Estimates the memory that an operation and its encoded response would take now, without allocating any. A value that
+ * is not cached counts twice. It leaves out the values of old revisions, whose size only the backend knows.
  */
 export function responseBytes(store: Store, { request }: RequestOp): number {
   switch (request?.case) {
@@ -35,13 +45,17 @@ function ofRange(store: Store, request: RangeRequest): number {
   const isPage = limit > 0 && isPlain(request);
   const count = isOld && !isPage ? countAt(store, key, rangeEnd, revision) : live;
   const visited = isPage ? Math.min(limit + 1, count) : count;
-  const { totalBytes, largestBytes } = sizesFrom(store, key, { count: Math.min(visited, live), keysOnly });
-  const sentBytes = limit > 0 ? Math.min(totalBytes, limit * largestBytes) : totalBytes;
+  const readsAll = request.sortTarget === SortTarget.VALUE || (isOld && usesFields(request));
+  const { totalBytes, largestBytes } = sizesFrom(store, key, {
+    count: Math.min(visited, live),
+    keysOnly: keysOnly && !readsAll,
+  });
+  const sentBytes = limit > 0 && !readsAll ? Math.min(totalBytes, limit * largestBytes) : totalBytes;
   return sentBytes + visited * (isPlain(request) && !keysOnly ? 1 : 1.5) * LIMITS.readKeyBytes;
 }
 
-function ofPut(store: Store, { key, prevKv }: PutRequest): number {
-  return prevKv ? ofKey(store, key) : 0;
+function ofPut(store: Store, { key, prevKv, ignoreValue }: PutRequest): number {
+  return prevKv || ignoreValue ? ofKey(store, key) : 0;
 }
 
 function ofDelete(store: Store, { key, rangeEnd, prevKv }: DeleteRangeRequest): number {
@@ -50,8 +64,16 @@ function ofDelete(store: Store, { key, rangeEnd, prevKv }: DeleteRangeRequest): 
   return sizesFrom(store, key, { count, keysOnly: !prevKv }).totalBytes + count * LIMITS.deletedKeyBytes;
 }
 
-function ofTxn(store: Store, { success, failure }: TxnRequest): number {
-  return Math.max(ofOps(store, success), ofOps(store, failure));
+function ofTxn(store: Store, { compare, success, failure }: TxnRequest): number {
+  let bytes = Math.max(ofOps(store, success), ofOps(store, failure));
+  for (const each of compare) if (each.target === CompareTarget.VALUE) bytes += ofCompare(store, each);
+  return bytes;
+}
+
+/** Counts cached values too, because other members may have to load them. */
+function ofCompare(store: Store, { key, rangeEnd }: Compare): number {
+  const count = store.keys.live.count(key, endOf(key, rangeEnd));
+  return sizesFrom(store, key, { count, keysOnly: false }).totalBytes;
 }
 
 function ofOps(store: Store, ops: readonly RequestOp[]): number {
@@ -60,22 +82,27 @@ function ofOps(store: Store, ops: readonly RequestOp[]): number {
   return bytes;
 }
 
-function ofKey({ keys }: Store, key: string): number {
-  const id = keys.findLive(key);
-  return id === NO_KEY ? 0 : keys.records.length(id);
+function ofKey(store: Store, key: string): number {
+  const id = store.keys.findLive(key);
+  return id === NO_KEY ? 0 : ofValue(store, id);
 }
 
-/** Returns the encoded sizes of the `count` live keys from `key` on. */
+function ofValue({ keys, slabs }: Store, id: KeyId): number {
+  return (slabs.isCached(id) ? 1 : 2) * keys.records.length(id);
+}
+
+/** Returns the memory of the `count` live keys from `key` on. */
 function sizesFrom(
-  { keys: { live, records } }: Store,
+  store: Store,
   key: string,
   { count, keysOnly }: { readonly count: number; readonly keysOnly: boolean },
 ): { readonly totalBytes: number; readonly largestBytes: number } {
+  const { live, records } = store.keys;
   let totalBytes = 0;
   let largestBytes = 0;
   const cursor = live.cursor(key);
   for (let i = 0; i < count; i++, cursor.next()) {
-    const bytes = keysOnly ? records.nameLength(cursor.id) + FIELD_BYTES : records.length(cursor.id);
+    const bytes = keysOnly ? records.nameLength(cursor.id) + FIELD_BYTES : ofValue(store, cursor.id);
     totalBytes += bytes;
     largestBytes = Math.max(largestBytes, bytes);
   }

@@ -16,17 +16,22 @@ export interface RestoreOptions {
   readonly isBulk?: boolean;
 }
 
-/** Rebuilds a store from its rows, in revision order. The store must be empty and have its compact revision set. */
+/**
+ * Adds rows to a store, in revision order. The store must have its compact revision set. It is either empty, or has the
+ * index of a checkpoint, in which case the rows are the later ones.
+ */
 export class StoreRestore {
   readonly #store: Store;
   readonly #index: KeyIndex;
   /** The keys of rows that are already compacted. */
   readonly #owed = new RowQueue();
-  #previousMain = 0;
+  #previousMain: number;
   #previousSub = -1;
 
   constructor(store: Store, { isBulk = false }: RestoreOptions) {
-    assert(store.changes.end === 0 && store.keys.live.size === 0, 'only an empty store is restored');
+    const isEmpty = store.revision === 1;
+    assert(isEmpty || !isBulk, 'only an empty store is loaded in bulk');
+    this.#previousMain = isEmpty ? 0 : store.revision + 1;
     this.#store = store;
     this.#index = isBulk ? new KeyLoader(store.keys) : store.keys;
   }
@@ -43,6 +48,11 @@ export class StoreRestore {
     if (at.tombstone) this.#tombstone(name, at.main, at.sub);
     else this.#put(name, at.main, at.sub, value, fields);
     return true;
+  }
+
+  /** The number of keys that are in neither tree yet. */
+  get unorderedKeys(): number {
+    return this.#index instanceof KeyLoader ? this.#index.count : 0;
   }
 
   /** Returns the keys of the rows that compaction must still delete. */
@@ -70,7 +80,9 @@ export class StoreRestore {
     keys.records.setNewest(id, fields.createRevision, main, sub, fields.version);
     this.#owe(id, main);
     store.link(key, id, fields.lease);
-    slabs.place(id, bytes.length).set(bytes, keys.records.offset(id));
+    store.largestBytes = Math.max(store.largestBytes, bytes.length);
+    if (slabs.usedBytes + bytes.length > slabs.limitBytes) slabs.placeUncached(id, bytes.length);
+    else slabs.place(id, bytes.length).set(bytes, keys.records.offset(id));
     if (main >= store.compactRevision) store.changes.append(main, sub, exists ? 'update' : 'create', id);
   }
 

@@ -3,95 +3,72 @@ import { allocateBytes } from '../../base/bytes.ts';
 import { IdList } from './id-list.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 
+/** The slab number of an owner whose bytes are only in the backend. */
+export const NOT_CACHED = 0xffff_ffff;
+
 /** Records where each owner's bytes are stored. */
 export interface Places {
-  /** Returns the number of the owner's slab, or 0 if it has none. */
+  /** Returns the number of the owner's slab, NOT_CACHED, or 0 if it has no bytes. */
   slab(owner: number): number;
   offset(owner: number): number;
   length(owner: number): number;
   place(owner: number, slab: number, offset: number, length: number): void;
 }
 
-/** Bytes that are loaded on demand. */
-export interface StoredBytes {
-  readonly sizeBytes: number;
-  /** Loads the bytes if necessary. Throws if the disk read fails. */
-  readonly bytes: Uint8Array;
-  /** Releases the bytes. */
-  drop(): void;
-}
-
 /** An append-only buffer. Views of it never change. */
 class Slab {
   readonly number: number;
-  readonly sizeBytes: number;
-  readonly #content: Uint8Array | StoredBytes;
+  readonly bytes: Uint8Array;
   used = 0;
   liveBytes = 0;
   /** Owners in insertion order. The list may include owners whose bytes have since moved. */
-  readonly #owners: IdList;
+  readonly owners = new IdList();
 
-  /** `full` describes a restored slab, all of whose bytes are used. */
-  constructor(number: number, content: Uint8Array | StoredBytes, full?: Omit<SlabImage, 'number'>) {
+  constructor(number: number, sizeBytes: number) {
     this.number = number;
-    this.#content = content;
-    this.sizeBytes = content instanceof Uint8Array ? content.length : content.sizeBytes;
-    this.#owners = new IdList(full?.owners);
-    if (full === undefined) return;
-    this.used = this.sizeBytes;
-    this.liveBytes = full.liveBytes;
+    this.bytes = allocateBytes(sizeBytes);
   }
-
-  get bytes(): Uint8Array {
-    return this.#content instanceof Uint8Array ? this.#content : this.#content.bytes;
-  }
-
-  get owners(): Uint32Array {
-    return this.#owners.all;
-  }
-
-  /** Assigns the next `length` bytes to `owner`. */
-  add(owner: number, length: number): void {
-    this.#owners.add(owner);
-    this.used += length;
-    this.liveBytes += length;
-  }
-
-  drop(): void {
-    if (!(this.#content instanceof Uint8Array)) this.#content.drop();
-  }
-}
-
-/** The metadata of a slab in a checkpoint. */
-export interface SlabImage {
-  readonly number: number;
-  readonly liveBytes: number;
-  readonly owners: Uint32Array;
 }
 
 /**
- * Packs many small byte sequences into a few large buffers. Space is never overwritten. Released bytes are counted as
- * dead, and above `maxDeadShare` the emptiest slabs are evacuated and dropped. A view that a caller still holds keeps
- * its slab alive.
+ * Where bytes come from. Each origin fills its own slabs, because the events of recent writes keep theirs in memory, and
+ * must not keep everything that was read meanwhile too.
+ */
+type Origin = 'written' | 'loaded';
+
+/**
+ * The cache of values. It packs many small byte sequences into a few large buffers, and never overwrites space. Released
+ * bytes are counted as dead, and above `maxDeadShare` the emptiest slabs are evacuated and dropped. Above the limit,
+ * `evict` drops the oldest slabs. A view that a caller still holds keeps its slab alive.
  */
 export class Slabs {
   readonly #places: Places;
   /** Indexed by slab number. */
   readonly #slabs: (Slab | undefined)[] = [undefined];
+  /** The same slabs, oldest first. */
+  readonly #byAge = new Set<Slab>();
   /** The numbers of dropped slabs, available for reuse. */
   readonly #gone: number[] = [];
-  #current: Slab | undefined;
+  readonly #current: Record<Origin, Slab | undefined> = { written: undefined, loaded: undefined };
   #usedBytes = 0;
   #liveBytes = 0;
+  #uncachedBytes = 0;
   /** Evacuating starts when this many bytes are dead. */
   #reclaimAt: number = LIMITS.minSlabBytes;
+  #limitBytes = Number.POSITIVE_INFINITY;
 
   constructor(places: Places) {
     this.#places = places;
   }
 
+  /** The bytes of all owners, cached or not. It does not depend on the limit. */
   get liveBytes(): number {
-    return this.#liveBytes;
+    return this.#liveBytes + this.#uncachedBytes;
+  }
+
+  /** The part of `liveBytes` that is only in the backend. */
+  get uncachedBytes(): number {
+    return this.#uncachedBytes;
   }
 
   /** Allocated bytes, including dead ones. */
@@ -99,43 +76,47 @@ export class Slabs {
     return this.#usedBytes;
   }
 
+  /** The bound on `usedBytes` that `evict` restores. */
+  get limitBytes(): number {
+    return this.#limitBytes;
+  }
+
+  /** Sets the limit, and evicts what exceeds it. */
+  limit(limitBytes: number): void {
+    this.#limitBytes = limitBytes;
+    this.evict();
+  }
+
   /** Allocates `length` bytes for `owner`. The caller writes them into the returned buffer at the owner's offset. */
-  place(owner: number, length: number): Uint8Array {
-    const slab = this.#slabFor(length);
+  place(owner: number, length: number, origin: Origin = 'written'): Uint8Array {
+    const slab = this.#slabFor(length, origin);
     this.#places.place(owner, slab.number, slab.used, length);
-    slab.add(owner, length);
+    slab.owners.add(owner);
+    slab.used += length;
+    slab.liveBytes += length;
     this.#usedBytes += length;
     this.#liveBytes += length;
     return slab.bytes;
   }
 
-  /** Yields the metadata and bytes of each slab for a checkpoint. */
-  *images(): Generator<{ readonly slab: SlabImage; readonly bytes: Uint8Array }> {
-    for (const slab of this.#slabs) {
-      if (slab === undefined || slab.liveBytes === 0) continue;
-      const { number, liveBytes, owners, used } = slab;
-      yield { slab: { number, liveBytes, owners }, bytes: slab.bytes.subarray(0, used) };
-    }
+  /** Records that `owner`, which has no bytes here, has `length` bytes in the backend. */
+  placeUncached(owner: number, length: number): void {
+    this.#places.place(owner, NOT_CACHED, 0, length);
+    this.#uncachedBytes += length;
   }
 
-  /** Restores a slab, whose owners must already refer to it. Returns false if the image is invalid. */
-  restore({ number, liveBytes, owners }: SlabImage, content: StoredBytes): boolean {
-    if (number === 0 || number > LIMITS.maxSlabs || liveBytes > content.sizeBytes) return false;
-    if (this.#slabs[number] !== undefined) return false;
-    // Gaps in the numbering may be filled by slabs that are restored later.
-    while (this.#slabs.length <= number) this.#slabs.push(undefined);
-    this.#slabs[number] = new Slab(number, content, { liveBytes, owners });
-    this.#usedBytes += content.sizeBytes;
-    this.#liveBytes += liveBytes;
-    return true;
+  /** Caches a copy of an uncached owner's bytes. */
+  load(owner: number, bytes: Uint8Array): void {
+    assert(bytes.length === this.#places.length(owner), 'a loaded value has the size that the index records');
+    this.#uncachedBytes -= bytes.length;
+    this.place(owner, bytes.length, 'loaded').set(bytes, this.#places.offset(owner));
   }
 
-  /** Called after the last slab is restored. */
-  endRestore(): void {
-    for (const [number, slab] of this.#slabs.entries()) if (number > 0 && slab === undefined) this.#gone.push(number);
+  isCached(owner: number): boolean {
+    return this.#places.slab(owner) !== NOT_CACHED;
   }
 
-  /** Returns a view of the owner's bytes that stays valid even after they are released or moved. */
+  /** Returns a view of a cached owner's bytes that stays valid even after they are released, moved or evicted. */
   view(owner: number): Uint8Array {
     const offset = this.#places.offset(owner);
     return this.#slabOf(owner).bytes.subarray(offset, offset + this.#places.length(owner));
@@ -143,29 +124,41 @@ export class Slabs {
 
   /** Releases the owner's bytes. */
   release(owner: number): void {
-    const slab = this.#slabOf(owner);
+    const slab = this.isCached(owner) ? this.#slabOf(owner) : undefined;
     const length = this.#places.length(owner);
     this.#places.place(owner, 0, 0, 0);
+    if (slab === undefined) {
+      this.#uncachedBytes -= length;
+      return;
+    }
     slab.liveBytes -= length;
     this.#liveBytes -= length;
-    if (slab.liveBytes === 0 && slab !== this.#current) this.#drop(slab);
+    if (slab.liveBytes === 0 && !this.#isCurrent(slab)) this.#drop(slab);
     if (this.#usedBytes - this.#liveBytes > this.#reclaimAt) this.#reclaim();
   }
 
-  /** Frees all bytes, but keeps their counts. Any later access to an owner's bytes fails an assertion. */
-  discard(): void {
-    for (const slab of this.#slabs) slab?.drop();
-    this.#slabs.fill(undefined);
-    this.#current = undefined;
+  /** Drops the oldest slabs until the rest is within the limit. Nothing else removes a live value from the cache. */
+  evict(): void {
+    if (this.#usedBytes <= this.limitBytes) return;
+    const places = this.#places;
+    for (const slab of this.#byAge) {
+      for (const owner of slab.owners.all)
+        if (places.slab(owner) === slab.number) this.placeUncached(owner, places.length(owner));
+      this.#liveBytes -= slab.liveBytes;
+      this.#drop(slab);
+      if (this.#usedBytes <= this.limitBytes) return;
+    }
   }
 
   /** Asserts that the byte counts are correct and that no two owners overlap. */
   check(): void {
     let usedBytes = 0;
     let liveBytes = 0;
-    for (const [number, slab] of this.#slabs.entries()) {
-      if (slab === undefined) continue;
-      assert(slab.number === number && !this.#gone.includes(number), 'a slab is stored under its number');
+    for (const slab of this.#byAge) {
+      assert(
+        this.#slabs[slab.number] === slab && !this.#gone.includes(slab.number),
+        'a slab is stored under its number',
+      );
       assert(this.#liveBytesIn(slab) === slab.liveBytes, 'the live byte count of a slab is correct');
       usedBytes += slab.used;
       liveBytes += slab.liveBytes;
@@ -176,7 +169,7 @@ export class Slabs {
 
   #liveBytesIn(slab: Slab): number {
     const places = this.#places;
-    const owners = [...new Set(slab.owners)].filter((owner) => places.slab(owner) === slab.number);
+    const owners = [...new Set(slab.owners.all)].filter((owner) => places.slab(owner) === slab.number);
     owners.sort((a, b) => places.offset(a) - places.offset(b));
     let end = 0;
     let liveBytes = 0;
@@ -185,7 +178,7 @@ export class Slabs {
       end = places.offset(owner) + places.length(owner);
       liveBytes += places.length(owner);
     }
-    assert(end <= slab.used && slab.used <= slab.sizeBytes, 'live bytes are within the used part of a slab');
+    assert(end <= slab.used && slab.used <= slab.bytes.length, 'live bytes are within the used part of a slab');
     return liveBytes;
   }
 
@@ -195,27 +188,35 @@ export class Slabs {
     return slab;
   }
 
-  #slabFor(length: number): Slab {
-    if (length > LIMITS.ownSlabBytes) return this.#add(allocateBytes(length));
-    const current = this.#current;
-    if (current !== undefined && current.used + length <= current.sizeBytes) return current;
-    const wanted = Math.min(LIMITS.maxSlabBytes, Math.max(LIMITS.minSlabBytes, this.#liveBytes >>> 3));
-    this.#current = this.#add(allocateBytes(Math.max(wanted, length)));
-    if (current !== undefined && current.liveBytes === 0) this.#drop(current);
-    return this.#current;
+  #isCurrent(slab: Slab): boolean {
+    return slab === this.#current.written || slab === this.#current.loaded;
   }
 
-  #add(content: Uint8Array | StoredBytes): Slab {
-    const slab = new Slab(this.#gone.pop() ?? this.#slabs.length, content);
+  #slabFor(length: number, origin: Origin): Slab {
+    if (length > LIMITS.ownSlabBytes) return this.#add(length);
+    const current = this.#current[origin];
+    if (current !== undefined && current.used + length <= current.bytes.length) return current;
+    const usual = Math.min(LIMITS.maxSlabBytes, Math.max(LIMITS.minSlabBytes, this.#liveBytes / 8));
+    const next = this.#add(Math.max(Math.floor(Math.min(usual, this.limitBytes / LIMITS.minSlabs)), length));
+    this.#current[origin] = next;
+    if (current !== undefined && current.liveBytes === 0) this.#drop(current);
+    return next;
+  }
+
+  #add(sizeBytes: number): Slab {
+    const slab = new Slab(this.#gone.pop() ?? this.#slabs.length, sizeBytes);
     this.#slabs[slab.number] = slab;
+    this.#byAge.add(slab);
     return slab;
   }
 
   #drop(slab: Slab): void {
     this.#slabs[slab.number] = undefined;
+    this.#byAge.delete(slab);
     this.#gone.push(slab.number);
     this.#usedBytes -= slab.used;
-    slab.drop();
+    if (slab === this.#current.written) this.#current.written = undefined;
+    if (slab === this.#current.loaded) this.#current.loaded = undefined;
   }
 
   #reclaim(): void {
@@ -234,7 +235,7 @@ export class Slabs {
     let emptiest: Slab | undefined;
     let share = 1;
     for (const slab of this.#slabs) {
-      if (slab === undefined || slab === this.#current || slab.liveBytes >= slab.used * share) continue;
+      if (slab === undefined || slab.liveBytes >= slab.used * share || this.#isCurrent(slab)) continue;
       emptiest = slab;
       share = slab.liveBytes / slab.used;
     }
@@ -242,16 +243,15 @@ export class Slabs {
   }
 
   #evacuate(victim: Slab): void {
-    const bytes = victim.bytes;
     const places = this.#places;
-    for (const owner of victim.owners) {
+    for (const owner of victim.owners.all) {
       if (places.slab(owner) !== victim.number) continue;
       const from = places.offset(owner);
       const length = places.length(owner);
       this.#liveBytes -= length;
       victim.liveBytes -= length;
       const target = this.place(owner, length);
-      target.set(bytes.subarray(from, from + length), places.offset(owner));
+      target.set(victim.bytes.subarray(from, from + length), places.offset(owner));
     }
     this.#drop(victim);
   }

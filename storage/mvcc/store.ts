@@ -1,10 +1,13 @@
 import { assert } from '../../base/assert.ts';
+import { byteStringAt, EMPTY_BYTES } from '../../base/bytes.ts';
 import { EventType } from '../../proto/gen/etcd.ts';
 import { ChangeLog } from './change-log.ts';
 import { checkKeys } from './check-keys.ts';
 import { type KeyId, NO_KEY } from './key-records.ts';
-import { encodeTombstone, keyValueSize, writeKeyValue } from './key-value.ts';
+import { encodeTombstone, keyValueSize, parseKeyValue, writeKeyValue } from './key-value.ts';
 import { Keys } from './keys.ts';
+import { MVCC_LIMITS } from './limits.ts';
+import { type EntryInput, NO_INPUT, type RevisionPair } from './loaded-values.ts';
 import { encodeRevisionKey } from './revision-key.ts';
 import { Slabs } from './slabs.ts';
 
@@ -21,7 +24,10 @@ export interface RowSink {
   push(row: RevisionRow): unknown;
 }
 
-/** One change of a write. `kv` and `prevKv` are encoded KeyValues; `prevKv` is the value before the whole write. */
+/**
+ * One change of a write. `kv` and `prevKv` are encoded KeyValues. `prevKv` is the value before the whole write, and is
+ * empty if that was not loaded.
+ */
 export interface Change {
   readonly key: string;
   readonly event: { readonly type: number; readonly kv: Uint8Array; readonly prevKv: Uint8Array | undefined };
@@ -39,7 +45,7 @@ export interface LeaseLinks {
  */
 export class Store {
   readonly keys = new Keys();
-  /** The newest values of live keys. */
+  /** The cache of the newest values of live keys. */
   readonly slabs = new Slabs(this.keys.records);
   readonly changes = new ChangeLog();
   readonly #links: LeaseLinks;
@@ -48,6 +54,10 @@ export class Store {
   revision = 1;
   /** History below this revision is gone. 0 if the store was never compacted. */
   compactRevision = 0;
+  /** An upper bound on the size of every encoded KeyValue in the history. */
+  largestBytes = 0;
+  /** What the driver has provided for the entry that is being examined or applied. */
+  input: EntryInput = NO_INPUT;
 
   constructor(links: LeaseLinks) {
     this.#links = links;
@@ -65,9 +75,35 @@ export class Store {
     return this.#write.changed ? this.revision + 1 : this.revision;
   }
 
-  /** Returns the newest encoded KeyValue of a live key, as a view that stays valid. */
+  /** Returns the newest encoded KeyValue of a live key as a view that stays valid, or undefined if it must be loaded. */
+  value(id: KeyId): Uint8Array | undefined {
+    if (this.slabs.isCached(id)) return this.slabs.view(id);
+    const { records } = this.keys;
+    return this.input.loaded.get(records.modRevision(id), records.modSub(id));
+  }
+
+  /** Like `value`, for one that is known to be cached or loaded. */
   view(id: KeyId): Uint8Array {
-    return this.slabs.view(id);
+    const value = this.value(id);
+    assert(value !== undefined, 'the values that needs() names are given to apply()');
+    return value;
+  }
+
+  /** Returns the row of a live key's newest value. */
+  locate(id: KeyId): RevisionPair {
+    const { records } = this.keys;
+    return { main: records.modRevision(id), sub: records.modSub(id), sizeBytes: records.length(id) };
+  }
+
+  /** Caches a row from the backend if it is still the newest of its key. Only with `displaces` may it evict others. */
+  cache({ main, sub }: RevisionPair, value: Uint8Array, { displaces }: { readonly displaces: boolean }): void {
+    const { keys, slabs } = this;
+    if (slabs.uncachedBytes === 0 || (displaces ? 0 : slabs.usedBytes) + value.length > slabs.limitBytes) return;
+    const fields = parseKeyValue(value);
+    const id = fields === undefined ? NO_KEY : keys.find(byteStringAt(value, fields.keyStart, fields.keyEnd));
+    if (id === NO_KEY || !keys.records.isAt(id, main, sub) || slabs.isCached(id)) return;
+    slabs.load(id, value);
+    slabs.evict();
   }
 
   /** Asserts the invariants of all keys, values and changes in O(n log n). Used by tests and the simulator. */
@@ -112,6 +148,7 @@ export class Write {
   #open = false;
   #main = 0;
   #sub = 0;
+  #copiedBytes = 0;
   #rows: RowSink = NO_ROWS;
   #changes: Change[] = NO_CHANGES;
   /** Values before this write, by key. Built only when a key changes for the second time. */
@@ -127,6 +164,7 @@ export class Write {
     this.#open = true;
     this.#main = this.#store.revision + 1;
     this.#sub = 0;
+    this.#copiedBytes = 0;
     this.#rows = rows;
     this.#before = undefined;
   }
@@ -154,7 +192,7 @@ export class Write {
     const again = id !== NO_KEY && this.#isChanged(id);
     const exists = id !== NO_KEY && records.exists(id);
     if (exists) {
-      prevKv = store.view(id);
+      prevKv = this.#previous(id, key);
       store.supersede(id);
       createRevision = records.createRevision(id);
       version = records.version(id) + 1;
@@ -176,7 +214,7 @@ export class Write {
     const main = this.#main;
     const sub = this.#sub;
     const key = records.name(id);
-    const prevKv = store.view(id);
+    const prevKv = this.#previous(id, key);
     const again = this.#isChanged(id);
     store.link(key, id, 0n);
     store.supersede(id);
@@ -197,7 +235,20 @@ export class Write {
     // A large deletion must not stay in memory until the next write.
     this.#changes = NO_CHANGES;
     this.#rows = NO_ROWS;
+    // Not earlier, because a later operation of the write may read what was cached at its start.
+    this.#store.slabs.evict();
     return changes;
+  }
+
+  /** Returns the value of a live key for the event that replaces it. It is empty if it is not at hand, or not wanted. */
+  #previous(id: KeyId, key: string): Uint8Array {
+    const store = this.#store;
+    if (store.slabs.uncachedBytes === 0) return store.slabs.view(id);
+    const value = store.input.wantsPrevious?.(key) === true ? store.value(id) : undefined;
+    if (value === undefined) return EMPTY_BYTES;
+    this.#copiedBytes += value.length;
+    const isOwn = 2 * value.length > value.buffer.byteLength;
+    return isOwn || this.#copiedBytes > MVCC_LIMITS.maxCopiedBytes ? value : new Uint8Array(value);
   }
 
   #push(key: Uint8Array, value: Uint8Array): void {
@@ -223,6 +274,7 @@ export class Write {
   ): Uint8Array {
     const { keys, slabs } = this.#store;
     const size = keyValueSize(key, createRevision, this.#main, version, value, lease);
+    this.#store.largestBytes = Math.max(this.#store.largestBytes, size);
     const target = slabs.place(id, size);
     const start = keys.records.offset(id);
     const end = writeKeyValue(target, start, key, createRevision, this.#main, version, value, lease);

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { KeyRanges } from '../../base/key-ranges.ts';
 import { StoreError } from '../../base/store-error.ts';
@@ -13,10 +14,11 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../../proto/gen/etcd.ts';
-import { holds } from './compare.ts';
+import { planCompares } from './compare.ts';
 import { NO_KEY } from './key-records.ts';
 import { valueBytes } from './key-value.ts';
-import { endOf, liveKeys, planRange, type RangeFetch, type RangeResult, type RevisionPair } from './range.ts';
+import type { RevisionPair } from './loaded-values.ts';
+import { endOf, liveKeys, planRange, type RangeAnswer, type RangeFetch, type RangeResult } from './range.ts';
 import type { Store, Write } from './store.ts';
 
 /** The lease lookup that a transaction needs. */
@@ -32,11 +34,14 @@ export interface TxnPath {
   readonly nested: ReadonlyMap<number, TxnPath>;
   /** Ranges at an explicit revision, by operation index. They are read before any write. */
   readonly reads: ReadonlyMap<number, RangeResult | RangeFetch>;
+  /** The values that the compares still need. Until they are loaded, the path has no operations. */
+  readonly undecided?: readonly RevisionPair[];
 }
 
 /** Chooses the branches and performs the reads that must precede any write. Call `checkTxn` before running the path. */
 export function choosePath(store: Store, request: TxnRequest): TxnPath {
-  const succeeded = request.compare.every((compare) => holds(store, compare));
+  const succeeded = planCompares(store, request.compare);
+  if (typeof succeeded !== 'boolean') return { ...NO_PATH, undecided: succeeded.revisions };
   const ops = succeeded ? request.success : request.failure;
   let nested: Map<number, TxnPath> | undefined;
   let reads: Map<number, RangeResult | RangeFetch> | undefined;
@@ -56,6 +61,7 @@ export function choosePath(store: Store, request: TxnRequest): TxnPath {
 
 const NO_PATHS: ReadonlyMap<number, TxnPath> = new Map();
 const NO_READS: ReadonlyMap<number, RangeResult | RangeFetch> = new Map();
+const NO_PATH: TxnPath = { succeeded: false, ops: [], nested: NO_PATHS, reads: NO_READS };
 
 /**
  * Checks everything that can fail before anything is written: an unreadable revision, a missing lease, or a missing
@@ -80,7 +86,7 @@ function checkOps(store: Store, leases: LeaseView, path: TxnPath, deletes: KeyRa
 }
 
 /** Unlike a plain Range, a range in a transaction may not ask for a negative revision (etcd's checkRange). */
-function checkRevision(store: Store, revision: number): StoreError | undefined {
+export function checkRevision(store: Store, revision: number): StoreError | undefined {
   if (revision === 0) return undefined;
   if (revision > store.revision) return new StoreError('FUTURE_REVISION');
   const oldest = store.compactRevision === 0 ? -1 : store.compactRevision;
@@ -107,92 +113,36 @@ function addDelete(deletes: KeyRanges, { key, rangeEnd }: DeleteRangeRequest): v
   deletes.add(key, endOf(key, rangeEnd));
 }
 
-/** Returns the revisions that the path's reads must fetch, in the order that `runTxn` expects. */
-export function missingOf(path: TxnPath): RevisionPair[] {
-  const missing: RevisionPair[] = [];
-  for (let i = 0; i < path.ops.length; i++) {
-    const read = path.reads.get(i);
-    if (read?.type === 'fetch') missing.push(...read.revisions);
-    const nested = path.nested.get(i);
-    if (nested !== undefined) missing.push(...missingOf(nested));
-  }
-  return missing;
+/** Reports whether all compares of a path, including nested ones, are decided. */
+export function isDecided({ undecided, nested }: TxnPath): boolean {
+  return undecided === undefined && (nested.size === 0 || [...nested.values()].every(isDecided));
 }
 
-/** Runs a checked path. `write` is undefined for a read-only path. `values` are those that `missingOf` listed. */
-export function runTxn(
-  store: Store,
-  write: Write | undefined,
-  path: TxnPath,
-  values: readonly Uint8Array[],
-): TxnResponse {
-  const response = runPath(store, write, path, { values, next: 0 });
+/** Runs a checked path. The values that `txnNeeds` names must be loaded. */
+export function runTxn(store: Store, write: Write, path: TxnPath): TxnResponse {
+  const response = runPath(store, write, path);
   return { ...response, header: header(store.readRevision) };
 }
 
-function runPath(
-  store: Store,
-  write: Write | undefined,
-  path: TxnPath,
-  fetched: { readonly values: readonly Uint8Array[]; next: number },
-): TxnResponse {
+function runPath(store: Store, write: Write, path: TxnPath): TxnResponse {
   const responses: ResponseOp[] = [];
   for (let i = 0; i < path.ops.length; i++) {
     const op = path.ops[i]?.request;
     if (op?.case === 'requestTxn') {
-      const responseTxn = runPath(store, write, nestedAt(path, i), fetched);
+      const responseTxn = runPath(store, write, nestedAt(path, i));
       responses.push({ response: { case: 'responseTxn', responseTxn } });
     } else if (op?.case === 'requestRange') {
-      const responseRange = readRange(store, op.requestRange, path.reads.get(i), fetched);
+      const responseRange = readRange(store, path.reads.get(i) ?? planRange(store, op.requestRange));
       responses.push({ response: { case: 'responseRange', responseRange } });
-    } else if (op?.case === 'requestPut' && write !== undefined) {
+    } else if (op?.case === 'requestPut') {
       const prevKv = runPut(store, write, op.requestPut);
       responses.push({ response: { case: 'responsePut', responsePut: { header: header(write.main), prevKv } } });
-    } else if (op?.case === 'requestDeleteRange' && write !== undefined) {
+    } else if (op?.case === 'requestDeleteRange') {
       const responseDeleteRange = runDeleteRange(store, write, op.requestDeleteRange);
       responses.push({ response: { case: 'responseDeleteRange', responseDeleteRange } });
     } else responses.push({ response: undefined });
   }
   return { header: header(0), succeeded: path.succeeded, responses };
-}
-
-/** The plan of a read-only transaction. Like a Range, it may need a fetch from the backend. */
-export type TxnPlan =
-  | { readonly type: 'error'; readonly error: StoreError }
-  | { readonly type: 'ready'; readonly response: TxnResponse }
-  | {
-      readonly type: 'fetch';
-      readonly revisions: readonly RevisionPair[];
-      /** Continues with the encoded KeyValues of `revisions`, in their order. */
-      readonly finish: (values: readonly Uint8Array[]) => Extract<TxnPlan, { type: 'ready' }>;
-    };
-
-/** Reads without a log entry; `isReadOnlyTxn` must hold. Errors: COMPACTED, FUTURE_REVISION. */
-export function planTxn(store: Store, leases: LeaseView, request: TxnRequest): TxnPlan {
-  const path = choosePath(store, request);
-  const error = checkTxn(store, leases, path);
-  if (error !== undefined) return { type: 'error', error };
-  const revisions = missingOf(path);
-  if (revisions.length === 0) return { type: 'ready', response: runTxn(store, undefined, path, []) };
-  // Read everything now, with placeholders for fetched values, so that a write before `finish` is not visible.
-  const revision = store.readRevision;
-  const { responses, ...rest } = runTxn(
-    store,
-    undefined,
-    path,
-    revisions.map(() => EMPTY_BYTES),
-  );
-  const finish = (values: readonly Uint8Array[]): Extract<TxnPlan, { type: 'ready' }> => {
-    let next = 0;
-    const filled = responses.map((response, i): ResponseOp => {
-      const read = path.reads.get(i);
-      if (read?.type !== 'fetch') return response;
-      const own = values.slice(next, (next += read.revisions.length));
-      return { response: { case: 'responseRange', responseRange: rangeResponse(read.finish(own), revision) } };
-    });
-    return { type: 'ready', response: { ...rest, responses: filled } };
-  };
-  return { type: 'fetch', revisions, finish };
 }
 
 /** Runs a put that passed `checkPut`. Returns the previous KeyValue if the request asks for it. */
@@ -202,7 +152,7 @@ export function runPut(store: Store, write: Write, put: PutRequest): Uint8Array 
   let prevKv: Uint8Array | undefined;
   if (put.prevKv || put.ignoreValue || put.ignoreLease) {
     const id = store.keys.findLive(put.key);
-    const previous = id === NO_KEY ? undefined : store.view(id);
+    const previous = id === NO_KEY || !(put.prevKv || put.ignoreValue) ? undefined : store.view(id);
     if (put.prevKv) prevKv = previous;
     if (put.ignoreValue) value = previous === undefined ? EMPTY_BYTES : valueBytes(previous);
     if (put.ignoreLease) lease = id === NO_KEY ? 0n : store.keys.records.lease(id);
@@ -228,23 +178,15 @@ export function rangeResponse(result: RangeResult, revision: number): RangeRespo
   return { header: header(revision), kvs: result.kvs, more: result.more, count: result.count };
 }
 
-function readRange(
-  store: Store,
-  request: RangeRequest,
-  read: RangeResult | RangeFetch | undefined,
-  fetched: { readonly values: readonly Uint8Array[]; next: number },
-): RangeResponse {
-  const plan = read ?? planRange(store, request);
+function readRange(store: Store, plan: RangeAnswer): RangeResponse {
   // Unreachable in practice: `checkTxn` has already rejected unreadable revisions.
   if (plan.type === 'error') return { header: header(store.readRevision), kvs: [], more: false, count: 0 };
-  if (plan.type === 'ready') return rangeResponse(plan, store.readRevision);
-  const values = fetched.values.slice(fetched.next, fetched.next + plan.revisions.length);
-  fetched.next += plan.revisions.length;
-  return rangeResponse(plan.finish(values), store.readRevision);
+  assert(plan.type === 'ready', 'the values that needs() names are given to apply()');
+  return rangeResponse(plan, store.readRevision);
 }
 
 function nestedAt(path: TxnPath, i: number): TxnPath {
-  return path.nested.get(i) ?? { succeeded: false, ops: [], nested: NO_PATHS, reads: NO_READS };
+  return path.nested.get(i) ?? NO_PATH;
 }
 
 /** Reports whether every operation of both branches is a Range, so that the transaction needs no log entry. */

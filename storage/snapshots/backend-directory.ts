@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { keyBehind, utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import { EMPTY_BYTES, keyBehind, utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendStore } from '../backend/backend.ts';
 import { KEYSPACES } from '../backend/keyspaces.ts';
@@ -146,6 +146,11 @@ export class BackendDirectory {
     return this.#backend;
   }
 
+  /** The number of the current backend, which changes whenever another replaces it. */
+  get number(): number {
+    return this.#number;
+  }
+
   /** Creates an empty backend for a snapshot's rows. The previous one must have been installed or abandoned. */
   beginIncoming(): Promise<IncomingBackend> {
     return IncomingBackend.open(this.#dir, this.#store);
@@ -165,6 +170,7 @@ export class BackendDirectory {
       const path = pathOf(this.#dir, number);
       await incoming.moveTo(path);
       const next = await this.#store.open(path);
+      next.packKeys?.load(incoming.packKeys?.save() ?? EMPTY_BYTES);
       await this.#point(number, next);
       const former = this.#backend;
       this.#backend = next;

@@ -32,6 +32,10 @@ export class IncomingBackend implements SnapshotTarget {
     return store.remove(join(dir, INCOMING_NAME));
   }
 
+  get packKeys(): Backend['packKeys'] {
+    return this.#backend.packKeys;
+  }
+
   write(rows: readonly BackendOp[]): Promise<void> {
     return this.#backend.write(rows);
   }

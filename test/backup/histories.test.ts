@@ -119,7 +119,7 @@ class Writer {
   }
 
   #append(entry: Entry, timeMs: number): void {
-    this.machine.apply(entry, []);
+    this.machine.apply(entry);
     this.#tail.append(entry, this.machine.lastWrites(), markOf(this.machine, timeMs), 0);
     this.#rows.push(...this.machine.takeWrites());
     this.#log.push({ entry, timeMs });

@@ -8,6 +8,7 @@ import { MirrorSource } from '../../backup/mirror-source.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { sleep } from '../../io/timers.ts';
+import { storeOf } from '../../member/clients/planned-reads.ts';
 import { until } from '../kit/wait.ts';
 import { putOf } from '../kit/writers.ts';
 import { destroyClusters, runningCluster } from '../member/kit.ts';
@@ -41,7 +42,7 @@ test('no revision is copied after one that failed', async () => {
 test('a comparison covers every page, at the revision of the copy', async () => {
   const [store, copy] = await Promise.all([runningCluster(1), runningCluster(1)]);
   const [kv, own] = [store.client('m1'), copy.client('m1')];
-  const compare = () => compareWithStore(copy.member('m1').machine, kv, signal);
+  const compare = () => compareWithStore(storeOf(copy.member('m1')), kv, signal);
   const value = 'x'.repeat(MIRROR_LIMITS.pageBytes / 4);
   for (const key of 'abcde') await Promise.all([kv, own].map((each) => each.put(putOf(key, value))));
   await kv.put(putOf('z', 'theirs'));
@@ -63,7 +64,7 @@ test('a store that was rolled back to before the first base is recognized, and a
   await until(() => archiver.status().revision === 4);
   await archiver.close();
   const find = (cluster: typeof original) =>
-    findParent(archive, { machine: cluster.member('m1').machine, clusterId: 1n });
+    findParent(archive, { store: storeOf(cluster.member('m1')), clusterId: 1n });
   assert.deepEqual([(await find(rolledBack))?.number, await find(stranger)], [1, undefined]);
 });
 

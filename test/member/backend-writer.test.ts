@@ -54,7 +54,7 @@ class World {
     for (let i = 0; i < count; i++) {
       const index = (this.machine.applied + 1) as Index;
       const data = encodeLogCommand(BigInt(index), { case: 'put', put: { ...EMPTY_PUT_REQUEST, key: `k${index}` } });
-      this.machine.apply({ index, term: 1 as Term, type: 'normal', data }, []);
+      this.machine.apply({ index, term: 1 as Term, type: 'normal', data });
       this.writer.applied(data.length, 1);
     }
     await settled();

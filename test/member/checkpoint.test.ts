@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { DiskError } from '../../io/interfaces.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import type { MemberLimits } from '../../member/config.ts';
+import { type Member, startMember } from '../../member/member.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import { destroyClusters, RealCluster } from './kit.ts';
+import { until } from '../kit/wait.ts';
+import { destroyClusters, RealCluster, realIo } from './kit.ts';
 
 after(destroyClusters);
 
@@ -19,11 +24,23 @@ class One {
     this.cluster = cluster;
   }
 
-  static async running(): Promise<One> {
-    const cluster = await RealCluster.create(1, { limits: { checkpointKeys: 1 } });
+  static async running(limits: Partial<MemberLimits> = {}): Promise<One> {
+    const cluster = await RealCluster.create(1, { limits: { checkpointKeys: 1, ...limits } });
     const one = new One(cluster);
     await one.start();
     return one;
+  }
+
+  get member(): Member {
+    return this.cluster.member('m1');
+  }
+
+  get client(): KvClient {
+    return this.cluster.client('m1');
+  }
+
+  has(type: string): boolean {
+    return this.cluster.events.get('m1')?.some((event) => event.type === type) === true;
   }
 
   get path(): string {
@@ -62,27 +79,82 @@ class One {
   }
 }
 
-test('the next start loads the checkpoint of a clean stop once, and gets the same state', TIMEOUT, async () => {
+test('a start loads the checkpoint and the later rows, and fills its cache', TIMEOUT, async () => {
   const one = await One.running();
   await one.write(50);
   await one.write(20);
   const before = await one.state();
   await one.stop();
-  assert.ok(existsSync(one.path));
   await one.start();
   assert.equal(one.tookIt, true);
-  assert.ok(!existsSync(one.path));
+  await until(() => one.member.machine.cacheState().uncachedBytes === 0 && one.has('storeVerified'));
   assert.deepEqual(await one.state(), before);
   await one.write(30);
+  await one.client.deleteRange({ key: 'k2', rangeEnd: 'k3', prevKv: false });
   const later = await one.state();
   await one.cluster.kill('m1');
-  assert.ok(!existsSync(one.path), 'a crash keeps nothing');
   await one.start();
-  assert.equal(one.tookIt, false);
+  assert.equal(one.tookIt, true);
   assert.deepEqual(await one.state(), later);
 });
 
-test('a damaged checkpoint, or one of an earlier state, is ignored', TIMEOUT, async () => {
+for (const [how, limits] of [
+  ['deleted in place', {}],
+  ['deleted in place from a small store', { checkpointKeys: 45 }],
+  ['left out of a copy', { copyFromBytes: 0 }],
+] as const)
+  test(`a key stays deleted when its tombstone after the checkpoint is ${how}`, TIMEOUT, async () => {
+    const one = await One.running(limits);
+    await one.write(50);
+    await one.stop();
+    await one.start();
+    await one.client.deleteRange({ key: 'k2', rangeEnd: 'k3', prevKv: false });
+    await one.write(1);
+    await one.client.compact({ revision: one.member.machine.revision, physical: true });
+    const state = await one.state();
+    await one.cluster.kill('m1');
+    await one.start();
+    assert.equal(one.tookIt, how === 'deleted in place');
+    assert.deepEqual(await one.state(), state);
+  });
+
+test('a running member saves checkpoints, and one that fails stops nothing', TIMEOUT, async () => {
+  const one = await One.running({ checkpointEveryBytes: 10_000 });
+  await one.write(30);
+  await until(() => one.has('checkpointSaved'));
+  await one.cluster.kill('m1');
+  one.cluster.disks.set('m1', {
+    ...nodeDisk,
+    open: (path, mode) =>
+      path.endsWith('checkpoint.new')
+        ? Promise.reject(new DiskError('NO_SPACE', path, 'full'))
+        : nodeDisk.open(path, mode),
+  });
+  await one.start();
+  assert.equal(one.tookIt, true);
+  await one.write(50);
+  await until(() => one.has('checkpointFailed'));
+  await one.write(60);
+  const state = await one.state();
+  await one.stop();
+  await one.start();
+  assert.deepEqual([one.tookIt, await one.state()], [true, state]);
+});
+
+test('a start whose index exceeds the memory names the limit, and changes nothing', TIMEOUT, async () => {
+  const one = await One.running();
+  await one.write(500);
+  const state = await one.state();
+  await one.stop();
+  await assert.rejects(startMember(one.cluster.config('m1'), { ...realIo(), memoryLimitBytes: 100_000 }), {
+    message:
+      /the index of the store's keys and history needs more than .* the memory limit of .* The data is unchanged/,
+  });
+  await one.start();
+  assert.deepEqual(await one.state(), state);
+});
+
+test('a damaged checkpoint is ignored', TIMEOUT, async () => {
   const one = await One.running();
   await one.write(50);
   await one.stop();
@@ -104,9 +176,9 @@ test('a damaged checkpoint, or one of an earlier state, is ignored', TIMEOUT, as
   const earlier = await readFile(aside);
   const cases: readonly (readonly [string, (whole: Buffer) => Buffer, boolean])[] = [
     ['as it was written', (whole) => whole, true],
-    ['of an earlier state', () => earlier, false],
+    ['of an earlier state', () => earlier, true],
     ['a bit of a number', flipped(() => 0), false],
-    ['a bit of a value', flipped((sizeBytes) => Math.floor(sizeBytes / 2)), false],
+    ['a bit of the index', flipped((sizeBytes) => Math.floor(sizeBytes / 2)), false],
     ['a bit of the table', flipped((sizeBytes) => sizeBytes - 20), false],
     ['a bit of the foot', flipped((sizeBytes) => sizeBytes - 1), false],
     ['cut off', (whole) => whole.subarray(0, -100), false],

@@ -78,7 +78,7 @@ test('leases and roles count', TIMEOUT, async () => {
   const role = (i: number): string => `r${i}`.padEnd(10_000, '.');
   assert.deepEqual([await fill((i) => auth.roleAdd({ name: role(i) })), causes().at(-1)], [5, 'shortage auth']);
   for (let i = 0; i < 5; i++) await auth.roleDelete({ role: role(i) });
-  assert.deepEqual(member.machine.memory(), { keys: 0, history: 0, leases: 0, auth: 0, spare: 0 });
+  assert.deepEqual(member.machine.memory(), { keys: 0, values: 0, history: 0, leases: 0, auth: 0, spare: 0 });
 });
 
 test('watchers that do not fit are rejected, and cancelled ones free their memory', TIMEOUT, async () => {
@@ -208,7 +208,13 @@ test('the estimate of a range covers its keys and values, and not much more', TI
   ]) {
     const requestRange = { ...ALL, ...change };
     const actual = (await client.range(requestRange)).kvs.reduce((sum, { length }) => sum + length, 0);
+    // A value that is not cached counts again, for its read from the backend.
+    member.machine.limitCache(0);
+    const copies = requestRange.keysOnly ? 1 : 2;
     const estimate = member.machine.responseBytes({ request: { case: 'requestRange', requestRange } });
-    assert.ok(estimate >= actual && estimate < actual + 2000, `${JSON.stringify(change)}: ${estimate} for ${actual}`);
+    assert.ok(
+      estimate >= copies * actual && estimate < copies * actual + 2000,
+      `${JSON.stringify(change)}: ${estimate} for ${actual}`,
+    );
   }
 });

@@ -37,7 +37,7 @@ for (const name of names) {
     await cluster.start();
     await cluster.leader();
     const started = cluster.events.get('m1')?.find((event) => event.type === 'started');
-    assert.equal(started?.type === 'started' && started.fromCheckpoint, name.includes('checkpoint'));
+    assert.equal(started?.type === 'started' && started.fromCheckpoint, false, 'its checkpoint has an earlier format');
     assert.deepEqual(await stateOf(cluster), state);
 
     await cluster.client('m1').put({ ...EMPTY_PUT_REQUEST, key: 'new', value: utf8Bytes('value') });

@@ -170,6 +170,7 @@ class HeldBackends implements BackendStore {
       size: () => inner.size(),
       storedBytes: (space, range) => inner.storedBytes(space, range),
       reclaim: (space, range) => inner.reclaim(space, range),
+      extents: (space) => inner.extents(space),
       unread: () => inner.unread(),
       close: () => inner.close(),
     };

@@ -37,7 +37,7 @@ async function longestReplay(load: Load, run: { entries: number; isWritten: bool
       await writer.waitForCapacity();
       durable = await durableIndex(backends);
     }
-    machine.apply({ index, term: 1 as Term, type: 'normal', data: EMPTY_BYTES }, []);
+    machine.apply({ index, term: 1 as Term, type: 'normal', data: EMPTY_BYTES });
     writer.applied(load.entryBytes, load.changedKeys);
     if (run.isWritten) {
       await writer.reached(index);

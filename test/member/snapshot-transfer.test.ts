@@ -41,9 +41,10 @@ async function memberWith(puts: number) {
     backend: backends.backend,
   };
   const refused: string[] = [];
+  const space = { bytes: Number.POSITIVE_INFINITY };
   const replica = {
     machine: world.machine,
-    writer: { backend: backends.backend },
+    writer: { backend: backends.backend, size: () => backends.backend.size() },
     replace: async (load: () => Promise<typeof state>) => {
       state = await load();
     },
@@ -56,12 +57,13 @@ async function memberWith(puts: number) {
     format: 1000,
     backends,
     replica,
-    twoStatesBytes: 0,
-    collectGarbage: undefined,
+    cacheBytes: 200,
+    spareDiskBytes: async () => space.bytes,
+    onProgress: () => undefined,
     isInLog: () => true,
     onRefused: ({ message }) => refused.push(message),
   });
-  return { disk, clock, transfer, world, refused, machine: () => state.machine };
+  return { disk, clock, transfer, world, refused, space, machine: () => state.machine };
 }
 
 type TestMember = Awaited<ReturnType<typeof memberWith>>;
@@ -136,14 +138,25 @@ test('only the first fault of a damaged snapshot is reported, once', async () =>
   assert.equal((await send(leader, follower))?.isWhole, true, 'the next one counts');
 });
 
-test('a large state keeps its values until a snapshot is installed, and frees them then', async () => {
+test('a received state caches only its share of values, and counts until it is installed', async () => {
   const [leader, follower] = [await memberWith(100), await memberWith(20)];
-  const old = follower.machine();
   const checked = await send(leader, follower);
   assert.ok(checked?.isWhole === true);
-  assert.equal(old.hasValues, true, 'the log may still overtake the snapshot');
+  assert.ok(follower.transfer.incomingBytes > 1000);
   await follower.transfer.install(checked.meta);
-  assert.deepEqual([old.hasValues, old.checkpoint()], [false, undefined]);
+  assert.equal(follower.transfer.incomingBytes, 0);
+  assert.ok(follower.machine().memory().values <= 200 && follower.machine().cacheState().uncachedBytes > 0);
   const [there, here] = [leader.world.machine, follower.machine()];
   assert.deepEqual([here.applied, here.size(), here.lease(7n)], [there.applied, there.size(), there.lease(7n)]);
+});
+
+test('a snapshot that would fill the disk is not begun', async () => {
+  const [leader, follower] = [await memberWith(100), await memberWith(0)];
+  leader.space.bytes = 1000;
+  await assert.rejects(send(leader, follower), {
+    code: 'NO_SPACE',
+    message: /the snapshot needs .* of free disk space/,
+  });
+  leader.space.bytes = 1e6;
+  assert.equal((await send(leader, follower))?.isWhole, true);
 });

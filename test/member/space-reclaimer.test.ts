@@ -158,8 +158,8 @@ test('a reader of a former backend blocks neither the next compaction nor a stop
 });
 
 test('without space for a copy, dead rows are deleted in place', { timeout: 30_000 }, async () => {
-  const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0, minFreeDiskBytes: 1000 } });
-  const freeDiskBytes = async (): Promise<number> => 2000; // enough to write, and no more than twice the least
+  const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0, minFreeDiskBytes: MIB } });
+  const freeDiskBytes = async (): Promise<number> => 2 * MIB; // enough to write, and no more than twice the least
   const config = cluster.config('m1');
   try {
     cluster.members.set('m1', await startMember(config, { ...realIo(), freeDiskBytes }));

@@ -54,7 +54,7 @@ export class Ledger {
       const sighting = member && sightingOf(member.keeper.standing, 0);
       if (member === undefined || sighting === undefined) continue;
       const has = (key: string): boolean => {
-        const plan = member.machine.range({ ...EMPTY_RANGE_REQUEST, key });
+        const plan = member.machine.range({ ...EMPTY_RANGE_REQUEST, key, keysOnly: true });
         return plan.type === 'ready' && plan.kvs.length === 1;
       };
       if ((this.heldBy(pod)?.id ?? member.id) !== member.id) this.discarders.push(pod.name);

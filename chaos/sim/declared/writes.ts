@@ -44,7 +44,7 @@ export class Writes {
   /** Returns the acknowledged keys up to a revision that a member lacks. */
   missingOn({ serving }: Pod, untilRevision: number): readonly string[] {
     const has = (key: string): boolean => {
-      const plan = serving?.member.machine.range({ ...EMPTY_RANGE_REQUEST, key });
+      const plan = serving?.member.machine.range({ ...EMPTY_RANGE_REQUEST, key, keysOnly: true });
       return plan?.type === 'ready' && plan.kvs.length === 1;
     };
     return [...this.acknowledged].flatMap(([revision, key]) => (revision > untilRevision || has(key) ? [] : key));

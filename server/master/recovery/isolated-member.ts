@@ -18,7 +18,6 @@ import { isFenced } from '../../../storage/machine/alarms.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
 import { pollUntil } from '../../host/wait.ts';
 import type { MasterMachine, MasterRecord } from '../state/directory.ts';
-import { GENERATION_RANGE } from '../state/generation/records.ts';
 import { masterReserve } from '../state/reserve.ts';
 import type { WritableStore } from './commit.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
@@ -93,7 +92,7 @@ async function replayLog(member: Member): Promise<void> {
     member.io.clock,
     { timeoutMs: RECOVERY_LIMITS.replayMs, pauseMs: member.times.tickMs },
     () => {
-      if (member.machine.applied >= commit && member.machine.range(GENERATION_RANGE).type === 'ready') return true;
+      if (member.machine.applied >= commit) return true;
       return void member.assertServing();
     },
   );

@@ -9,6 +9,9 @@ import type { MasterPaths, MasterRecord } from './directory.ts';
 import { secondaryAddress } from './ip-families.ts';
 import { MEMBER_NAME } from './keys/credentials.ts';
 
+/** A master's API server has the objects that are in use, and needs the memory more than the member. */
+const MASTER_CACHE_BYTES = 128 * 1024 * 1024;
+
 /** The addresses at which a master is reachable. */
 export type Addresses = Pick<MasterRecord, 'address' | 'apiUrl' | 'clientUrl' | 'peerUrl'>;
 
@@ -94,6 +97,7 @@ export function deriveMemberSettings(
     ...listenFlags(settings, record),
     name: record.name,
     'data-dir': machine.store,
+    'value-cache-bytes': settings.get('value-cache-bytes') || MASTER_CACHE_BYTES,
     'advertise-client-urls': settings.given('advertise-client-urls') ?? [record.clientUrl],
     'initial-advertise-peer-urls': [record.peerUrl],
     ...(record.peers ? { 'initial-cluster': record.peers } : {}),

@@ -107,7 +107,7 @@ test('new rows are only written; packs keep their size, except for a longer row'
   const packs = await rowsOf(await stores.open('/db', 'revisionsFirst'), ALL);
   const sizes = packs.map(({ value }) => value.length);
   assert.ok(sizes.filter((size) => size > BACKEND_LIMITS.packBytes + 100).length === 1);
-  assert.ok(packs.length >= 5 && packs.length <= 9, `${packs.length} packs`);
+  assert.ok(packs.length >= 20 && packs.length <= 24, `${packs.length} packs`);
 });
 
 test('rows that remain after many deletes are repacked', async () => {
@@ -119,7 +119,7 @@ test('rows that remain after many deletes are repacked', async () => {
   await backend.write(gone.map((name) => ({ op: 'delete', space: 'revision', key: utf8Bytes(name) })));
   assert.equal((await rowsOf(backend, ALL)).length, 100);
   await backend.close();
-  assert.ok((await rowsOf(await stores.open('/db', 'revisionsFirst'), ALL)).length <= 2);
+  assert.ok((await rowsOf(await stores.open('/db', 'revisionsFirst'), ALL)).length <= 5);
 });
 
 test('writes that arrive while packs are rewritten keep their order', async () => {

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesOf } from '../../../base/bytes.ts';
 import { crc32c } from '../../../base/crc32c.ts';
-import type { Checkpoint, CheckpointBlock, Machine } from '../../../storage/machine/machine.ts';
+import type { Checkpoint, Machine } from '../../../storage/machine/machine.ts';
 import { beginRestore } from '../../../storage/machine/restore.ts';
 import { Columns, packColumns } from '../../../storage/mvcc/columns.ts';
 import { MVCC_LIMITS } from '../../../storage/mvcc/limits.ts';
-import { entries, range, stored, World } from './world.ts';
+import { entries, range, World } from './world.ts';
 
 /** Returns everything that a machine reports about its keys and their history. */
 function observe(world: World, machine: Machine): unknown {
@@ -28,7 +28,7 @@ function observe(world: World, machine: Machine): unknown {
       reads: revisions.map(at),
       history: machine
         .history(machine.compactRevision, machine.revision, 10_000)
-        .map((row) => ({ ...row, kv: row.kv && crc32c(row.kv) })),
+        .map((row) => ({ ...row, kv: crc32c(row.kv ?? (world.fetch([row])[0] as Uint8Array)) })),
       hash: world.hashKv(),
       leases: machine.leaseIds().map((id) => machine.lease(id)),
     };
@@ -65,17 +65,21 @@ test('a checkpoint restores the same machine as the rows', () => {
   assert.deepEqual(observe(world, fromCheckpoint), observe(world, world.machine));
 });
 
-test('there is no checkpoint during a compaction', () => {
+test('a checkpoint during a compaction continues it', () => {
   const world = lived();
-  world.apply({ case: 'compaction', compaction: { revision: world.machine.revision, physical: false } });
-  assert.equal(world.machine.checkpoint(), undefined);
+  world.apply({ case: 'compaction', compaction: { revision: world.machine.revision - 5, physical: false } });
+  world.write(world.machine.compactionStep(10) ?? []);
+  const made = world.restoredFromCheckpoint();
+  assert.ok(made !== undefined);
+  world.machine = made;
   world.compactFully();
-  assert.notEqual(world.machine.checkpoint(), undefined);
+  assert.equal(world.restored().compactionStep(1000)?.length, 0, 'no dead row is left');
+  assert.deepEqual(observe(world, made), observe(world, world.restored()));
 });
 
 interface BlocksRestore {
   readonly accepted: boolean;
-  block(block: CheckpointBlock): void;
+  block(block: Uint8Array): void;
   finish(): void;
 }
 
@@ -83,15 +87,15 @@ function restoreOf(world: World, of: Checkpoint): BlocksRestore {
   const restore = beginRestore();
   for (const [key, value] of entries(world.space('meta'))) restore.row('meta', bytesOf(key), bytesOf(value));
   const accepted = restore.beginBlocks(of);
-  return { accepted, block: (block) => restore.block(stored(block)), finish: () => void restore.finish() };
+  return { accepted, block: (block) => restore.block(Uint8Array.from(block)), finish: () => void restore.finish() };
 }
 
-test('a checkpoint of another state is ignored', () => {
+test('a checkpoint that is ahead of the rows is ignored', () => {
   const world = lived();
   const checkpoint = world.machine.checkpoint();
   assert.ok(checkpoint !== undefined);
   for (const other of [
-    { applied: checkpoint.applied - 1 },
+    { applied: checkpoint.applied + 1 },
     { appliedTerm: checkpoint.appliedTerm + 1 },
     { compactRevision: checkpoint.compactRevision + 1 },
   ])
@@ -100,14 +104,11 @@ test('a checkpoint of another state is ignored', () => {
 });
 
 /** The same block with one column changed. */
-function changed(block: CheckpointBlock, column: number, change: (bytes: Uint8Array) => Uint8Array): CheckpointBlock {
-  const columns = Columns.open(block.head);
+function changed(block: Uint8Array, column: number, change: (bytes: Uint8Array) => Uint8Array): Uint8Array {
+  const columns = Columns.open(block);
   assert.ok(columns !== undefined);
   const all = Array.from({ length: columns.count }, () => columns.bytes());
-  return {
-    ...block,
-    head: packColumns(all.map((bytes, i) => (i === column ? change(Uint8Array.from(bytes)) : bytes))),
-  };
+  return packColumns(all.map((bytes, i) => (i === column ? change(Uint8Array.from(bytes)) : bytes)));
 }
 
 const cutOff = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, -8);
@@ -118,39 +119,32 @@ test('an invalid block is CORRUPT', () => {
   const checkpoint = world.machine.checkpoint();
   assert.ok(checkpoint !== undefined);
   const blocks = [...checkpoint.blocks];
-  const kindOf = ({ head }: CheckpointBlock): number => Columns.open(head)?.words()[0] ?? -1;
-  const of = (kind: number): CheckpointBlock[] => blocks.filter((block) => kindOf(block) === kind);
-  const [numbers, piece, slab, changes, leases] = [0, 1, 2, 3, 4].map((kind) => of(kind)[0]);
-  assert.ok(numbers && piece && slab && changes && leases);
+  const kindOf = (head: Uint8Array): number => Columns.open(head)?.words()[0] ?? -1;
+  const of = (kind: number): Uint8Array[] => blocks.filter((block) => kindOf(block) === kind);
+  const [numbers, piece, changes, end] = [0, 1, 2, 3].map((kind) => of(kind)[0]);
+  assert.ok(numbers && piece && changes && end);
   const keys = [numbers, ...of(1)];
   const text = (json: string) => (): Uint8Array => bytesOf(json);
-  const impossible: readonly (readonly [string, readonly CheckpointBlock[]])[] = [
-    ['nothing', [{ ...numbers, head: new Uint8Array(0) }]],
-    ['a head that is cut off', [{ ...numbers, head: numbers.head.subarray(0, -8) }]],
+  const impossible: readonly (readonly [string, readonly Uint8Array[]])[] = [
+    ['nothing', [new Uint8Array(0)]],
+    ['a block that is cut off', [numbers.subarray(0, -8)]],
     ['an unknown kind', [changed(numbers, 0, (bytes) => bytes.fill(7, 0, 1))]],
     ['numbers that are none', [changed(numbers, 1, text('{'))]],
     ['numbers of nothing', [changed(numbers, 1, text('{}'))]],
     ['numbers of fewer parts', [changed(numbers, 1, text('[1]'))]],
-    ['numbers of another shape', [changed(numbers, 1, text('[1,2,3,4,5]')), ...of(1), slab]],
+    ['numbers of another shape', [changed(numbers, 1, text('[1,2,3,4,5]')), ...of(1), end]],
     ['numbers twice', [numbers, numbers]],
     ['pieces before numbers', [piece, numbers]],
     ['a piece of an unknown part', [numbers, changed(piece, 0, (bytes) => bytes.fill(9, 4, 5))]],
-    ['no pieces', [numbers, slab]],
-    ['a piece too few', [...keys.slice(0, -1), slab]],
-    ['a piece too many', [...keys, ...keys.slice(-1), slab]],
-    ['a piece that is cut off', [numbers, changed(piece, 1, (bytes) => bytes.subarray(0, -3)), ...keys.slice(2), slab]],
-    ['values of keys', [{ ...numbers, values: Uint8Array.of(1) }]],
-    ['a slab twice', [...keys, slab, slab]],
-    ['a slab without a number', [...keys, changed(slab, 0, (bytes) => bytes.fill(0, 4, 8))]],
-    ['a slab with a number that none has', [...keys, changed(slab, 0, (bytes) => bytes.fill(0xff, 4, 8))]],
-    ['a slab with more than there is', [...keys, { ...slab, values: slab.values.subarray(0, 1) }]],
-    ['values of nobody', [...keys, changed(slab, 1, huge)]],
-    ['slabs after changes', [...keys, changes, slab]],
+    ['no pieces', [numbers, end]],
+    ['a piece too few', [...keys.slice(0, -1), end]],
+    ['a piece too many', [...keys, ...keys.slice(-1), end]],
+    ['a piece that is cut off', [numbers, changed(piece, 1, (bytes) => bytes.subarray(0, -3)), ...keys.slice(2), end]],
+    ['pieces after changes', [...keys, changes, piece]],
     ['changes of unknown keys', [...keys, changed(changes, 3, huge)]],
     ['changes out of order', [...keys, changed(changes, 1, (bytes) => bytes.fill(0x7f, 0, 8))]],
     ['details that are cut off', [...keys, changed(changes, 2, cutOff)]],
-    ['a lease of nobody', [...keys, changed(leases, 1, huge)]],
-    ['a lease that is missing', [...keys, changed(leases, 2, cutOff)]],
+    ['the end twice', [...keys, end, end]],
   ];
   for (const [what, given] of impossible) {
     const restore = restoreOf(world, checkpoint);

@@ -109,7 +109,9 @@ test('a read-only transaction reads one state, though its old values are fetched
   if (plan.type !== 'fetch') return;
   const values = world.fetch(plan.revisions);
   world.apply({ case: 'put', put: put('a', '3') });
-  const { responses, revision } = plainTxn(plan.finish(values).response);
+  const done = plan.finish(values);
+  assert.ok(done.type === 'ready');
+  const { responses, revision } = plainTxn(done.response);
   assert.equal(revision, 3);
   assert.deepEqual(
     (responses as { kvs: { value: string }[] }[]).map(({ kvs }) => kvs.map(({ value }) => value)),
@@ -123,7 +125,7 @@ test('a compaction runs in bounded steps, and never before the writes that prece
   const { machine } = world;
   const entry = { index: (machine.applied + 1) as typeof machine.applied, term: 1 as typeof machine.appliedTerm };
   const data = encodeLogCommand(1n, { case: 'compaction', compaction: { revision: 490, physical: false } });
-  machine.apply({ ...entry, type: 'normal', data }, []);
+  machine.apply({ ...entry, type: 'normal', data });
   assert.equal(machine.compactionStep(100), undefined);
   world.write(machine.takeWrites());
   let deleted = 0;

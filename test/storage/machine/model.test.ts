@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Revision } from '../../../base/brand.ts';
 import { byteString, bytesOf } from '../../../base/bytes.ts';
 import { encodeKeyValue, type RangeRequest } from '../../../proto/gen/etcd.ts';
-import type { Applied, Machine } from '../../../storage/machine/machine.ts';
+import type { Applied, Checkpoint, Machine } from '../../../storage/machine/machine.ts';
 import { isReadOnlyTxn } from '../../../storage/mvcc/txn.ts';
 import { command, rangeRequest, validTxn } from './arbitraries.ts';
 import { failed, Model, type Plain, plainKv, plainOutcome, plainRange, plainTxn } from './model.ts';
@@ -15,45 +15,58 @@ const seed = Number(process.env['KEELSON_SEED'] ?? 1);
 
 type Step =
   | { readonly type: 'command'; readonly body: Parameters<World['apply']>[0] }
-  | { readonly type: 'compact-some' | 'restart' | 'checkpoint' | 'repack' };
+  | { readonly type: 'read'; readonly request: RangeRequest }
+  | { readonly type: 'limit'; readonly bytes: number }
+  | { readonly type: 'compact-some' | 'restart' | 'save' | 'load' | 'repack' };
+
+const cacheBytes = fc.constantFrom(0, 30, 100, Number.POSITIVE_INFINITY);
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 20, arbitrary: command.map((body): Step => ({ type: 'command', body })) },
+  { weight: 2, arbitrary: rangeRequest.map((request): Step => ({ type: 'read', request })) },
+  { weight: 1, arbitrary: cacheBytes.map((bytes): Step => ({ type: 'limit', bytes })) },
   {
-    weight: 2,
-    arbitrary: fc.constantFrom<Step>(
-      { type: 'compact-some' },
-      { type: 'compact-some' },
-      { type: 'restart' },
-      { type: 'checkpoint' },
-      { type: 'repack' },
-    ),
+    weight: 4,
+    arbitrary: fc
+      .constantFrom('compact-some', 'compact-some', 'restart', 'save', 'save', 'load', 'load', 'repack')
+      .map((type): Step => ({ type })),
   },
 );
 
-test('the machine answers as the naive model does', () => {
+test('the machine answers as the naive model does, whatever it has cached', () => {
   fc.assert(
     fc.property(
-      fc.array(step, { maxLength: 45 }),
+      fc.array(step, { maxLength: 45, size: 'max' }),
       fc.array(rangeRequest, { minLength: 5, maxLength: 12 }),
       fc.array(validTxn.filter(isReadOnlyTxn), { maxLength: 2 }),
-      (steps, ranges, reads) => {
+      cacheBytes,
+      (steps, ranges, reads, limitBytes) => {
         const world = new World();
         const model = new Model();
+        world.machine.limitCache(limitBytes);
+        let saved: Checkpoint | undefined;
         for (const one of steps) {
           if (one.type === 'command') assertSameStep(world, model, one.body);
+          else if (one.type === 'read') assert.deepEqual(rangeOf(world, one.request), model.range(one.request));
+          else if (one.type === 'limit') world.machine.limitCache(one.bytes);
           else if (one.type === 'restart') world.restart();
-          else if (one.type === 'checkpoint') world.machine = world.restoredFromCheckpoint() ?? world.restored();
+          else if (one.type === 'save') saved = world.checkpoint();
+          else if (one.type === 'load') world.machine = world.restoredFromCheckpoint(saved) ?? world.restored();
           else if (one.type === 'repack') world.machine.planRepack()?.run();
-          else world.write(world.machine.compactionStep(2) ?? []);
+          else {
+            // A checkpoint ends before rows after it are deleted.
+            if (world.machine.compactRevision > (saved?.revision ?? 0)) saved = undefined;
+            world.write(world.machine.compactionStep(2) ?? []);
+          }
           world.machine.check();
+          assert.ok(world.machine.memory().values <= world.machine.cacheState().limitBytes);
         }
         for (const request of ranges) assert.deepEqual(rangeOf(world, request), model.range(request));
         for (const request of reads) assertSameRead(world, model, request);
         assertSameHistory(world, model);
         assertCompactedRows(world, model);
         for (const isBulk of [false, true])
-          assert.deepEqual(contents(world.restored({ isBulk })), contents(world.machine));
+          assert.deepEqual(contents(world, world.restored({ isBulk })), contents(world, world.machine));
         assertSameStep(world, model, { case: 'compaction', compaction: { revision: model.revision, physical: false } });
         assertCompactedRows(world, model);
       },
@@ -62,14 +75,15 @@ test('the machine answers as the naive model does', () => {
   );
 });
 
-test('the same entries write the same bytes, however they are batched', () => {
+test('the same entries write the same bytes, however they are batched and cached', () => {
   fc.assert(
     fc.property(fc.array(command, { maxLength: 30 }), (commands) => {
       const one = new World();
       const other = new World();
-      for (const body of commands) one.apply(body);
+      other.machine.limitCache(40);
+      other.wantsPrevious = (key) => key < 'b';
       for (const [i, body] of commands.entries()) {
-        other.apply(body);
+        assert.deepEqual(plainOutcome(other.apply(body)), plainOutcome(one.apply(body)));
         if (i % 7 === 3) other.restart();
         if (i % 7 === 5) other.machine = other.restoredFromCheckpoint() ?? other.machine;
       }
@@ -153,9 +167,9 @@ function assertSameHistory(world: World, model: Model): void {
 
 /** After compaction the backend has exactly the rows that the rule names, in etcd's bytes. */
 function assertCompactedRows(world: World, model: Model): void {
-  const before = contents(world.machine);
+  const before = contents(world, world.machine);
   world.compactFully();
-  assert.deepEqual(contents(world.machine), before);
+  assert.deepEqual(contents(world, world.machine), before);
   const compact = model.compactRevision;
   const kept = model.versions.filter(({ main, key }, i) => {
     if (main > compact) return true;
@@ -180,8 +194,9 @@ function assertCompactedRows(world: World, model: Model): void {
 }
 
 /** Everything that can be asked of a machine. */
-function contents(machine: Machine): unknown {
-  const plan = machine.range(range('\0', '\0'));
+function contents(world: World, machine: Machine): unknown {
+  const first = machine.range(range('\0', '\0'));
+  const plan = first.type === 'fetch' ? first.finish(world.fetch(first.revisions)) : first;
   return {
     applied: machine.applied,
     term: machine.appliedTerm,

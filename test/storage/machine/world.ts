@@ -21,14 +21,14 @@ import type { BackendOp, Keyspace } from '../../../storage/backend/backend.ts';
 import { createMachine, type MachineOptions } from '../../../storage/machine/create.ts';
 import {
   type Applied,
-  type CheckpointBlock,
+  type Checkpoint,
   type Machine,
   type RangePlan,
   RESTORE_ORDER,
   type RevisionPair,
-  type StoredBlock,
 } from '../../../storage/machine/machine.ts';
 import { beginRestore } from '../../../storage/machine/restore.ts';
+import { LoadedValues } from '../../../storage/mvcc/loaded-values.ts';
 import type { RestoreOptions } from '../../../storage/mvcc/restore.ts';
 import { encodeRevisionKey } from '../../../storage/mvcc/revision-key.ts';
 
@@ -37,6 +37,8 @@ export class World {
   machine: Machine;
   /** Row keys and values as byte strings, so that whole backends can be compared. */
   readonly rows = new Map<Keyspace, OrderedMap<string>>();
+  /** The keys whose previous values are loaded for their events. */
+  wantsPrevious = (_key: string): boolean => true;
   #nextId = 0n;
 
   constructor(options: MachineOptions = {}) {
@@ -53,8 +55,10 @@ export class World {
 
   applyEntry({ type, data }: Pick<Entry, 'type' | 'data'>): Applied {
     const entry: Entry = { index: (this.machine.applied + 1) as Index, term: 1 as Term, type, data };
-    const values = this.fetch(this.machine.needs(entry));
-    const applied = this.machine.apply(entry, values);
+    const input = { loaded: new LoadedValues(), wantsPrevious: this.wantsPrevious };
+    for (let needs = this.machine.needs(entry, input); needs.length > 0; needs = this.machine.needs(entry, input))
+      input.loaded.add(needs, this.fetch(needs));
+    const applied = this.machine.apply(entry, input);
     this.write(this.machine.takeWrites());
     return applied;
   }
@@ -83,13 +87,18 @@ export class World {
 
   range(request: RangeRequest): Exclude<RangePlan, { type: 'fetch' }> {
     const plan = this.machine.range(request);
-    return plan.type === 'fetch' ? plan.finish(this.fetch(plan.revisions)) : plan;
+    if (plan.type !== 'fetch') return plan;
+    const values = this.fetch(plan.revisions);
+    for (const [i, at] of plan.revisions.entries())
+      this.machine.cache(at, values[i] as Uint8Array, { displaces: values.length === 1 });
+    return plan.finish(values);
   }
 
   readTxn(request: TxnRequest): TxnResponse {
-    const plan = this.machine.readTxn(request);
+    let plan = this.machine.readTxn(request);
+    while (plan.type === 'fetch') plan = plan.finish(this.fetch(plan.revisions));
     if (plan.type === 'error') throw plan.error;
-    return plan.type === 'fetch' ? plan.finish(this.fetch(plan.revisions)).response : plan.response;
+    return plan.response;
   }
 
   /** Runs all pending compaction. */
@@ -108,6 +117,7 @@ export class World {
   /** Returns a machine restored from the rows alone. */
   restored(options: RestoreOptions = {}): Machine {
     const restore = beginRestore(options);
+    restore.limitCache(this.machine.cacheState().limitBytes);
     for (const name of RESTORE_ORDER) {
       for (const [key, value] of entries(this.space(name))) restore.row(name, bytesOf(key), bytesOf(value));
     }
@@ -118,17 +128,26 @@ export class World {
     this.machine = this.restored({ isBulk: true });
   }
 
-  /** Returns a machine restored from a checkpoint and the other rows, or undefined during a compaction. */
-  restoredFromCheckpoint(): Machine | undefined {
+  /** Returns a checkpoint whose blocks stay valid, or undefined if the machine cannot have one now. */
+  checkpoint(): Checkpoint | undefined {
     const checkpoint = this.machine.checkpoint();
+    return checkpoint && { ...checkpoint, blocks: [...checkpoint.blocks] };
+  }
+
+  /** Returns a machine restored from a checkpoint, the later revisions and the other rows. */
+  restoredFromCheckpoint(checkpoint = this.checkpoint()): Machine | undefined {
     if (checkpoint === undefined) return undefined;
     const restore = beginRestore();
+    restore.limitCache(this.machine.cacheState().limitBytes);
+    const first = byteString(encodeRevisionKey(checkpoint.revision + 1, 0, false));
     for (const name of RESTORE_ORDER) {
-      if (name === 'revision') continue;
-      for (const [key, value] of entries(this.space(name))) restore.row(name, bytesOf(key), bytesOf(value));
+      if (name === 'revision') {
+        if (!restore.beginBlocks(checkpoint)) throw new Error('the checkpoint is of another state than the rows');
+        for (const block of checkpoint.blocks) restore.block(Uint8Array.from(block));
+      }
+      for (const [key, value] of entries(this.space(name)))
+        if (name !== 'revision' || key >= first) restore.row(name, bytesOf(key), bytesOf(value));
     }
-    if (!restore.beginBlocks(checkpoint)) throw new Error('the checkpoint is of another state than the rows');
-    for (const block of checkpoint.blocks) restore.block(stored(block));
     return restore.finish();
   }
 
@@ -139,11 +158,6 @@ export class World {
       entries(this.space(name)).map(([key, value]) => `${name} ${hex(key)} ${hex(value)}`),
     );
   }
-}
-
-/** Returns a block as it would be read back. */
-export function stored({ head, values }: CheckpointBlock): StoredBlock {
-  return { head: Uint8Array.from(head), values: { sizeBytes: values.length, bytes: values, drop: () => undefined } };
 }
 
 export function entries(map: OrderedMap<string>): [string, string][] {

@@ -1,0 +1,38 @@
+import { sizeText } from '../base/size-text.ts';
+import { StoreError } from '../base/store-error.ts';
+import type { MemoryPlan } from '../io/memory-plan.ts';
+import { indexBytesOf, type MachineMemory } from '../storage/machine/memory-size.ts';
+import { MVCC_LIMITS } from '../storage/mvcc/limits.ts';
+import type { MemberConfig } from './config.ts';
+
+/**
+ * Returns the limit of the value cache, given the member's other bytes. The cache takes what those leave of the memory
+ * for the state, apart from a second share for calls.
+ */
+export function cacheLimitOf(
+  plan: MemoryPlan,
+  config: Pick<MemberConfig, 'valueCacheBytes'>,
+  otherBytes: number,
+): number {
+  const freeBytes = Number.isFinite(plan.limitBytes) ? plan.stateBytes - plan.callBytes - otherBytes : plan.limitBytes;
+  return Math.floor(
+    Math.min(config.valueCacheBytes ?? Number.POSITIVE_INFINITY, Math.max(plan.outboxBytes, freeBytes)),
+  );
+}
+
+/**
+ * Returns the memory that a follower needs for a second index while it receives a snapshot. The cache uses it
+ * meanwhile. It is at most the size of the values, so that no store that fits in 0.6.0 exceeds the limit.
+ */
+export function secondIndexBytes({ keys }: MachineMemory, liveBytes: number): number {
+  return Math.min(keys, Math.round(liveBytes * (1 + MVCC_LIMITS.maxDeadShare)));
+}
+
+/** Errors: INTERNAL with a message for the operator, if the process would be killed for holding this state. */
+export function assertIndexFits(plan: MemoryPlan, memory: MachineMemory): void {
+  if (indexBytesOf(memory) <= plan.budgetBytes) return;
+  throw new StoreError(
+    'INTERNAL',
+    `the index of the store's keys and history needs more than the ${sizeText(plan.budgetBytes)} that the memory limit of ${sizeText(plan.limitBytes)} leaves for it. The data is unchanged. Raise the limit, or compact and delete keys on a machine with more memory`,
+  );
+}
