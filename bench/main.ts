@@ -19,6 +19,7 @@ import { benchIdle, IDLE_HELP } from './installed/idle.ts';
 import { benchMasterLoss, MASTER_LOSS_HELP } from './installed/master-loss.ts';
 import { benchSecrets, SECRETS_HELP } from './installed/secrets.ts';
 import { benchKube, KUBE_HELP } from './kube/main.ts';
+import { benchLarge, LARGE_HELP } from './large/main.ts';
 import { benchLatency, LATENCY_HELP } from './latency/main.ts';
 import { measureLoads } from './loads.ts';
 import { help, type Options, optionsOf } from './options.ts';
@@ -112,6 +113,7 @@ const COMMANDS = new Map([
   ['headline', { help: HEADLINE_HELP, run: benchHeadline }],
   ['idle', { help: IDLE_HELP, run: benchIdle }],
   ['kube', { help: KUBE_HELP, run: benchKube }],
+  ['large', { help: LARGE_HELP, run: benchLarge }],
   ['latency', { help: LATENCY_HELP, run: benchLatency }],
   ['master-loss', { help: MASTER_LOSS_HELP, run: benchMasterLoss }],
   ['secrets', { help: SECRETS_HELP, run: benchSecrets }],

@@ -19,7 +19,7 @@ export function archiveIn(folder: string, name: string): readonly string[] {
 }
 
 /** Returns the sum of a metric without labels over all members. */
-export async function metricOf({ clientUrls }: Store, name: string): Promise<number> {
+export async function metricOf({ clientUrls }: Pick<Store, 'clientUrls'>, name: string): Promise<number> {
   const pages = await Promise.all(clientUrls.map(async (url) => (await fetch(`${url}/metrics`)).text()));
   return sum(pages.map((page) => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(page)?.[1])));
 }

@@ -51,7 +51,7 @@ export const memberFlags = (member: MemberLayout, all: readonly MemberLayout[]):
 ];
 
 /** Waits until the member at `url` is healthy. A timeout's error has the end of the process's log. */
-export async function untilHealthy(url: string, process: Running | undefined): Promise<void> {
+export async function untilHealthy(url: string, process: Running | undefined, timeoutMs = 120_000): Promise<void> {
   const isHealthy = async (): Promise<boolean> => {
     const response = await fetch(`${url}/health`, { signal: AbortSignal.timeout(10_000) });
     await response.text();
@@ -59,7 +59,7 @@ export async function untilHealthy(url: string, process: Running | undefined): P
   };
   const about = (): string =>
     `exit code ${process?.child.exitCode}\n${process?.output().slice(-2000)}\n${process?.errors().slice(-2000)}`;
-  await eventually(`${url} is healthy`, isHealthy, { timeoutMs: 120_000, about });
+  await eventually(`${url} is healthy`, isHealthy, { timeoutMs, about });
 }
 
 interface StoreOptions {
@@ -138,7 +138,7 @@ async function startStore(
 }
 
 /** Queries all members and returns the index of the leader. */
-export async function leaderOf(store: Store): Promise<number> {
+export async function leaderOf(store: Pick<Store, 'clientUrls'>): Promise<number> {
   return eventually(
     'a leader',
     async () => {
