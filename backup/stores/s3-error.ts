@@ -38,6 +38,13 @@ export function isTemporary(error: unknown): boolean {
   return (error.status >= 500 && error.status !== 501) || error.status === 429 || RETRIED_CODES.includes(error.s3Code);
 }
 
+/**
+ * Reports whether a response may mean that an object does not exist. Some servers, such as Ceph, deny access to a missing
+ * object if the caller may list only a prefix of the bucket.
+ */
+export const mayHideAbsence = (error: unknown): boolean =>
+  error instanceof S3Error && error.status === 403 && ['AccessDenied', 'Forbidden', ''].includes(error.s3Code);
+
 /** Reports whether a response may mean that the server has no conditional writes. Servers differ in status and code. */
 export function mayRejectCondition({ status, s3Code }: S3Error): boolean {
   if (status === 501 || /NotImplemented|NotSupported|Unsupported/i.test(s3Code)) return true;

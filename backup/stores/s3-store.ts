@@ -3,7 +3,7 @@ import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
 import { S3Client, type S3Options, type S3Request } from './s3-client.ts';
-import { mayRejectCondition, S3Error } from './s3-error.ts';
+import { mayHideAbsence, mayRejectCondition, S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { childrenOf, textIn } from './s3-xml.ts';
 
@@ -77,8 +77,9 @@ export class S3Store implements ObjectStore {
         }
         return;
       } catch (error) {
-        if (error instanceof S3Error && error.s3Code === 'NoSuchKey')
-          throw new ArchiveError('MISSING', `${name} is missing`);
+        if (await this.#isMissing(name, error)) throw new ArchiveError('MISSING', `${name} is missing`);
+        // The listing may have seen an object that was created after the response.
+        if (mayHideAbsence(error) && failures === 0) continue;
         if (error instanceof S3Error && error.s3Code === 'InvalidObjectState')
           throw new ArchiveError('MISSING', `${name} is in cold storage; restore it in S3 before it can be read`);
         if (error instanceof ArchiveError) throw error;
@@ -117,13 +118,21 @@ export class S3Store implements ObjectStore {
   }
 
   async remove(name: string): Promise<void> {
-    await this.#client.call({ method: 'DELETE', key: this.#prefix + name }).catch((error: unknown) => {
-      if (!(error instanceof S3Error && error.s3Code === 'NoSuchKey')) throw error;
+    await this.#client.call({ method: 'DELETE', key: this.#prefix + name }).catch(async (error: unknown) => {
+      if (!(await this.#isMissing(name, error))) throw error;
     });
   }
 
   close(): void {
     this.#client.close();
+  }
+
+  /** Reports whether a request has failed because its object does not exist. In doubt, a listing decides. */
+  async #isMissing(name: string, error: unknown): Promise<boolean> {
+    if (error instanceof S3Error && error.s3Code === 'NoSuchKey') return true;
+    if (!mayHideAbsence(error)) return false;
+    const listed = await this.list(name, undefined, 1).catch(() => undefined);
+    return listed !== undefined && listed[0]?.name !== name;
   }
 
   async #beginUpload(key: string): Promise<string> {

@@ -145,6 +145,25 @@ test('an object in cold storage is missing, and the store stays available', asyn
   await assert.rejects(buffer(store.get('a')), { code: 'MISSING', message: /^a is in cold storage; restore it/ });
 });
 
+test('if access to an object is denied, a listing decides whether it is missing', async (t) => {
+  const denied = failure(403, 'AccessDenied');
+  const having = (key: string): Respond =>
+    xml(`<ListBucketResult><Contents><Key>${key}</Key><Size>1</Size></Contents></ListBucketResult>`);
+  const rows: readonly [Respond[], string][] = [
+    [[denied, having('ab')], 'MISSING'],
+    [[denied, having('a'), denied, having('a')], 'UNAVAILABLE'],
+    [[denied, denied, denied, denied], 'UNAVAILABLE'],
+    [[denied, having('a'), xml('created meanwhile')], 'created meanwhile'],
+  ];
+  for (const [responses, expected] of rows) {
+    const { store } = await scripted(t, responses);
+    assert.equal(await buffer(store.get('a')).then(String, ({ code }) => code), expected);
+  }
+  const { store } = await scripted(t, [denied, having('ab'), denied, having('a')]);
+  await store.remove('a');
+  await assert.rejects(store.remove('a'), /403 AccessDenied/);
+});
+
 test('a listing is read as XML, and a truncated one is an error', async (t) => {
   const listing = `<?xml version="1.0"?>
     <ListBucketResult xmlns="n"><!-- <Contents> --><IsTruncated>false</IsTruncated>
