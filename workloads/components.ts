@@ -80,8 +80,12 @@ export function imageOf(name: ImageName, release: Release): string {
   return `${repository}:${typeof tag === 'string' ? tag : tag[release]}`;
 }
 
-/** Returns the oldest containerd that works with a kubelet of this minor version. */
+/** Returns the oldest containerd that is supported with a kubelet of this minor version. */
 export const oldestContainerdFor = (minor: number): Version => (minor >= 36 ? [2, 0, 0] : [1, minor === 35 ? 7 : 6, 0]);
+
+/** Returns the oldest one on which that kubelet runs. Source: KEP-4033, whose fallback for 1.x lasts until 1.38. */
+export const oldestWorkingContainerdFor = (minor: number): Version =>
+  oldestContainerdFor(minor >= 38 ? minor : Math.min(minor, 35));
 
 /** Returns the location of Kubernetes' signed packages, which has all patches of the release. */
 export const packagesOf = (release: Release): string => `pkgs.k8s.io/core:/stable:/v${release}`;

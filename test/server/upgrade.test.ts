@@ -145,6 +145,16 @@ test('a containerd that is too old for the next release blocks the step', async 
   ]);
 });
 
+test('containerd 1.7 gets a warning as long as the kubelet runs on it', async (t) => {
+  const { upgrade, put } = await startMaster(t, settingsOf('1.36'));
+  await put('Node', 'n0', node('v1.36.0', { containerRuntimeVersion: 'containerd://1.7.24' }));
+  const finding = 'nodes n0: its containerd is 1.7.24; upgrade it to 2.0 or later';
+  const { outcome, findings } = await upgrade('1.37');
+  assert.equal(outcome, 'changed');
+  assert.ok(findings.some((each) => `${each.severity}: ${each.subject}: ${each.message}` === `warning: ${finding}`));
+  assert.ok(linesOf(await upgrade('1.38')).includes(`blocker: ${finding}`));
+});
+
 test('going back names what users have set, and removes only what they have not', async (t) => {
   const { upgrade, put, get, served } = await startMaster(t, settingsOf('1.37'));
   const bundle = (signerName: string): JsonObject => ({ spec: { signerName, trustBundle: '' } });

@@ -81,8 +81,8 @@ export async function surveyObjects(objects: Objects): Promise<Survey> {
         else if (problem !== undefined) blockers.push(blocker('object', subject, problem));
         else if (loss !== undefined) leftovers.push({ ...checked, key: stored.key, what: describeLeftover(loss) });
         if (object && kind.kind === 'Node')
-          for (const text of checkNode(object as unknown as Node, objects))
-            blockers.push(blocker('kubelet', subject, text));
+          for (const finding of checkNode(object as unknown as Node, subject, objects))
+            (finding.severity === 'blocker' ? blockers : warnings).push(finding);
       }
     }
   }
@@ -90,11 +90,12 @@ export async function surveyObjects(objects: Objects): Promise<Survey> {
 }
 
 /** A change toward a node that is unsupported already only helps. */
-function* checkNode(node: Node, transition: Transition): Iterable<string> {
+function* checkNode(node: Node, subject: string, transition: Transition): Iterable<Finding> {
   const skew = findSkew(node, transition.to.release);
-  if (skew !== undefined && skew.isTooOld !== goesBack(transition)) yield skew.message;
+  if (skew !== undefined && skew.isTooOld !== goesBack(transition)) yield blocker('kubelet', subject, skew.message);
   const runtime = findOldRuntime(node, transition.to.release);
-  if (runtime !== undefined && !goesBack(transition)) yield runtime;
+  if (runtime !== undefined && !goesBack(transition))
+    yield { severity: runtime.works ? 'warning' : 'blocker', type: 'kubelet', subject, message: runtime.message };
 }
 
 interface Examined {

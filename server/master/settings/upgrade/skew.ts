@@ -1,7 +1,7 @@
 import type { Node } from '../../../../apiserver/api/core/node.ts';
 import { minorOf, type Release } from '../../../../apiserver/scheme/releases.ts';
 import { isOlder, versionIn } from '../../../../base/semantic-version.ts';
-import { oldestContainerdFor } from '../../../../workloads/components.ts';
+import { oldestContainerdFor, oldestWorkingContainerdFor } from '../../../../workloads/components.ts';
 import { UPGRADE_LIMITS } from './limits.ts';
 
 /** Returns the minor release in a version, an image or a value of --emulated-version, or NaN. */
@@ -23,11 +23,17 @@ export function findSkew(
   return undefined;
 }
 
-/** Returns why a node's containerd would not work with the kubelet of a release. */
-export function findOldRuntime({ status }: Node, release: Release): string | undefined {
+/** Returns why a node's containerd is too old for the kubelet of a release, and whether that still runs on it. */
+export function findOldRuntime(
+  { status }: Node,
+  release: Release,
+): { readonly works: boolean; readonly message: string } | undefined {
   const runtime = status.nodeInfo?.containerRuntimeVersion ?? '';
   const version = runtime.startsWith('containerd:') ? versionIn(runtime) : undefined;
   const oldest = oldestContainerdFor(minorOf(release));
   if (version === undefined || !isOlder(version, oldest)) return undefined;
-  return `its containerd is ${version.join('.')}; upgrade it to ${oldest[0]}.${oldest[1]} or later`;
+  return {
+    works: !isOlder(version, oldestWorkingContainerdFor(minorOf(release))),
+    message: `its containerd is ${version.join('.')}; upgrade it to ${oldest[0]}.${oldest[1]} or later`,
+  };
 }
