@@ -6,13 +6,13 @@ import type { Catalog } from '../../registry/catalog.ts';
 import type { Features } from '../../scheme/features.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { groupBy } from '../../scheme/lists.ts';
-import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { PAST_LIMITS } from '../limits.ts';
-import { isKind, type Located } from '../objects.ts';
+import { isKind } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
 import type { Harm } from '../reports.ts';
 import { skipFinished, skipHarmful } from './harmful.ts';
 import { accountOf, type Item, isContainer, isRoot, isTerminating, isUnfinished, settle } from './item.ts';
+import { type OwnerState, Present } from './present.ts';
 import { skipDeletedAgain } from './repeat.ts';
 import { protectDisks } from './volumes.ts';
 import { isEarly } from './waves.ts';
@@ -35,7 +35,7 @@ type Items = ReadonlyMap<string, Item>;
 /** Compares the items with the present, and records what is to be done with each. */
 export async function decide(query: PastQuery, items: Items, options: DecideOptions): Promise<void> {
   const { catalog, named } = options;
-  const present = new Present(query);
+  const present = new Present(query, catalog);
   const all = [...items.values()];
   await forEachBounded(all, PAST_LIMITS.reads, async (item) => compare(item, await present.of(item)));
   if (!options.isExplicit) await skipDeletedAgain(query, items);
@@ -47,7 +47,7 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
   if (!options.allowed.includes('data-loss')) await protectDisks(query, all);
   for (const item of all) if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
   if (named === undefined) await checkAdmission({ query, present, items }, options);
-  const skipOrphans = (): Promise<void> => checkOwners(items, (item, owner) => present.has(catalog, item, owner));
+  const skipOrphans = (): Promise<void> => checkOwners(items, present);
   await skipOrphans();
   if (options.isExplicit) await skipFinished(query, all, options.allowed);
   // A skipped owner leaves its claim behind, without which the claim's volume would be destroyed.
@@ -55,34 +55,6 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
   while (await skipHarmful(query, all, options.allowed));
   for (const item of all) if (item.todo === 'create') await checkAccount({ query, present, items }, item);
   for (const item of all) if (item.todo === 'create') noteUnavailable(item, options.features);
-}
-
-/** The objects that exist now. */
-class Present {
-  readonly #query: PastQuery;
-  readonly #found = new Map<string, Promise<KubeObject | undefined>>();
-
-  constructor(query: PastQuery) {
-    this.#query = query;
-  }
-
-  of(place: Located): Promise<KubeObject | undefined> {
-    const found = this.#found.get(place.key) ?? this.#query.objects.at(this.#query.past.now, place);
-    this.#found.set(place.key, found);
-    return found;
-  }
-
-  /** Reports whether an owner exists. As for the garbage collector, one of an unknown kind does. */
-  async has(catalog: Catalog, { namespace }: Item, { apiVersion, kind, name, uid }: OwnerReference): Promise<boolean> {
-    const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
-    const served = catalog.all().find((one) => one.group === group && one.kind === kind && one.stored);
-    if (served === undefined) return true;
-    const { objects } = this.#query;
-    const found = await this.of(
-      objects.locate(await objects.resource({ group, resource: served.plural }), namespace, name),
-    );
-    return found?.metadata?.uid === uid && !isTerminating(found);
-  }
 }
 
 function compare(item: Item, current: KubeObject | undefined): void {
@@ -174,18 +146,22 @@ function noteVolume(item: Item, current: KubeObject | undefined): void {
     item.notes.push('its reclaim policy is Delete, so its data may be gone');
 }
 
+const OWNER_FAULTS: Readonly<Record<Exclude<OwnerState, 'lasts'>, string>> = {
+  deleted: 'is deleted',
+  undefined: 'is deleted, and so is its CRD; undelete that CRD first',
+  doomed: 'will be deleted with its own owner, CRD or namespace',
+};
+
 /**
  * Skips the dependents that would not last: the garbage collector deletes one without any owner, and a controller that
  * has kept running has replaced those that it needs.
  */
-async function checkOwners(
-  byKey: Items,
-  exists: (item: Item, owner: OwnerReference) => Promise<boolean>,
-): Promise<void> {
+async function checkOwners(byKey: Items, present: Present): Promise<void> {
   const items = [...byKey.values()];
   const byUid = new Map(items.map((item) => [item.uid, item]));
   const links = items.flatMap((item) => item.owners.map(({ uid }) => ({ uid, item })));
   const dependents = groupBy(links, ({ uid }) => uid);
+  const isRestored = (uid: string): boolean => byUid.get(uid)?.outcome === 'restored';
   const queue = items.filter(({ owners }) => owners.length > 0);
   for (const item of queue) {
     if (item.todo === 'nothing' && item.outcome !== 'conflict') continue;
@@ -196,15 +172,18 @@ async function checkOwners(
       isEarly(controller) &&
       (isContainer(controller) || byKey.get(item.rootKey)?.todo === 'finish');
     const isReplaced = !isRoot(item) && item.todo !== 'finish' && controller?.outcome === 'exists' && !isPending;
-    let isHeld = false;
+    const faults: string[] = [];
     for (const owner of item.owners) {
-      const outcome = byUid.get(owner.uid)?.outcome;
-      isHeld ||= outcome === undefined ? await exists(item, owner) : outcome === 'restored' || outcome === 'exists';
+      if (isRestored(owner.uid)) break;
+      const isLeftOut = (byUid.get(owner.uid)?.outcome ?? 'exists') !== 'exists';
+      const state = isLeftOut ? 'deleted' : await present.stateOf(owner, { namespace: item.namespace, isRestored });
+      if (state === 'lasts') break;
+      faults.push(OWNER_FAULTS[state]);
     }
-    if (isHeld && !isReplaced) continue;
+    if (faults.length < item.owners.length && !isReplaced) continue;
     const { kind, name } = (isReplaced ? item.owners.find(({ controller }) => controller) : item.owners[0]) ?? {};
     item.notes.length = 0;
-    settle(item, 'skipped', `its owner ${kind} "${name}" ${isReplaced ? 'exists and manages it' : 'is deleted'}`);
+    settle(item, 'skipped', `its owner ${kind} "${name}" ${isReplaced ? 'exists and manages it' : faults[0]}`);
     for (const link of dependents.get(item.uid) ?? []) queue.push(link.item);
   }
 }

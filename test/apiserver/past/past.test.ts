@@ -205,6 +205,32 @@ describe('undelete of single objects', () => {
     assert.deepEqual(metadataOf(await cluster.ok('GET', ships)), original);
   });
 
+  it('counts an owner without a CRD as deleted, also behind another owner', async () => {
+    const maps = core('fleet', 'configmaps');
+    const map = (name: string) => ({ resource: 'configmaps', namespace: 'fleet', name });
+    const owner = (group: string) => [{ apiVersion: `${group}/v1`, kind: 'Database', name: 'orders', uid: 'gone' }];
+    const create = (name: string, ownerReferences: object) =>
+      cluster.ok('POST', maps, { metadata: { name, ownerReferences } });
+    await cluster.ok('POST', '/apis/apiregistration.k8s.io/v1/apiservices', {
+      metadata: { name: 'v1.aggregated.io' },
+      spec: {
+        group: 'aggregated.io',
+        version: 'v1',
+        groupPriorityMinimum: 1,
+        versionPriority: 1,
+        service: { namespace: 'fleet', name: 'none' },
+      },
+    });
+    await create('direct', owner('forgotten.io'));
+    await create('indirect', ownedBy(await create('between', owner('forgotten.io'))));
+    await create('served', owner('aggregated.io'));
+    for (const name of ['direct', 'indirect', 'served']) await cluster.remove(`${maps}/${name}`);
+    await rejects(409, /its owner Database "orders" is deleted, and so is its CRD/, 'undelete', map('direct'));
+    await rejects(409, /its owner ConfigMap "between" will be deleted/, 'undelete', map('indirect'));
+    assert.deepEqual(await cluster.undelete(map('served')), ['configmaps/served restored']);
+    await cluster.remove('/apis/apiregistration.k8s.io/v1/apiservices/v1.aggregated.io');
+  });
+
   it('does not write an object that its present CRD could not read', async () => {
     const fleets = crd('fleets', 'Fleet', 'Cluster');
     await cluster.remove(`${CRDS}/fleets.acme.io`);
