@@ -41,9 +41,15 @@ export const PAST_LIMITS = {
   laterMs: 30_000,
   /** The differences of one history in memory. What exceeds one of these three limits is reported as unknown. */
   laterBytes: 256 * MIB,
+  /** A second budget, for custom resources and the kinds that are only counted. The largest kind is given up first. */
+  countedBytes: 128 * MIB,
   /** Objects that it names for one effect, and the length of each one's detail. The other objects are counted. */
   affectedObjects: 10_000,
   detailLength: 512,
+  /** Objects of one kind that can still be named when other kinds have reached that limit. */
+  affectedOfKind: 20,
+  /** Examples of each thing that a machine still has. */
+  leftoverExamples: 2,
 
   /** Deletions in the period of a selection. More are rejected. */
   selectedDeletions: 100_000,

@@ -14,6 +14,7 @@ import { diskOf } from '../forecast/disks.ts';
 import { endOfJob, hasProgressed, runsOnce } from '../forecast/finished-work.ts';
 import type { Kind } from '../forecast/model.ts';
 import { hasController, hasEnded, isTerminating } from '../undelete/item.ts';
+import type { Fate } from './counts.ts';
 import { type Finding, patching } from './effects.ts';
 
 /** The rules of a kind. An object that was replaced under its name was both deleted and created. */
@@ -26,6 +27,8 @@ export interface Rules<T = KubeObject> {
   replaced?(old: T, later: T): Finding | false;
   /** Applies if the later state is unknown. */
   alone?(old: T): Finding | false;
+  /** Applies if the content of a state is unknown. */
+  readonly unread?: Readonly<Partial<Record<Fate, Finding>>>;
 }
 
 // Paused controllers remove no finalizer.
@@ -117,16 +120,40 @@ const workload: Rules<Deployment> = {
   replaced: scaledToZero,
 };
 
-const deleting = (old: KubeObject): Finding | false => isTerminating(old) && { effect: 'deletion-continues' };
-const container: Rules = { replaced: deleting, alone: deleting };
-
 /** Labels select a namespace's level of Pod security, and the policies and webhooks that apply to it. */
 const relabeled = (old: KubeObject, later: KubeObject): Finding | false =>
   !sameJson(old.metadata?.labels, later.metadata?.labels) && { effect: 'access-changed', detail: 'other labels' };
-const namespace: Rules = {
-  ...container,
-  changed: relabeled,
-  replaced: (old, later) => deleting(old) || relabeled(old, later),
+const namespace: Rules = { changed: relabeled, replaced: relabeled };
+
+/** Operators write the status themselves, but take their orders from labels and annotations too. */
+function customChange(old: KubeObject, later: KubeObject): Finding | false {
+  const fields = Object.keys({ ...old, ...later }).filter((key) => !['apiVersion', 'metadata', 'status'].includes(key));
+  const changed = [
+    ...fields.filter((field) => !sameJson(old[field], later[field])),
+    ...(['labels', 'annotations', 'finalizers', 'ownerReferences', 'deletionTimestamp'] as const).filter(
+      (field) => !sameJson(old.metadata?.[field], later.metadata?.[field]),
+    ),
+  ];
+  return changed.length > 0 && { effect: 'custom-changed', detail: changed.join(', ') };
+}
+
+/** The rules of all custom resources. They advise no command, because an operator may react to it by destroying data. */
+export const CUSTOM_RULES: Rules = {
+  deleted: (old) => !isTerminating(old) && { effect: 'custom-returns' },
+  created: () => ({ effect: 'custom-forgotten' }),
+  changed: customChange,
+  replaced: () => ({ effect: 'custom-changed', detail: 'replaced' }),
+  unread: {
+    forgotten: { effect: 'custom-forgotten' },
+    returned: { effect: 'custom-returns' },
+    changed: { effect: 'custom-changed' },
+  },
+};
+
+const crd: Rules = {
+  ...CUSTOM_RULES,
+  created: () => ({ effect: 'crd-forgotten' }),
+  unread: { ...CUSTOM_RULES.unread, forgotten: { effect: 'crd-forgotten' } },
 };
 
 /** Controllers derive the other taints from a node's conditions. */
@@ -167,24 +194,29 @@ const granting = (...fields: readonly string[]): Rules => ({ ...restricting(...f
 
 const TOKEN_TYPES = ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token'];
 const isToken = ({ type = '' }: Secret): boolean => TOKEN_TYPES.includes(type);
+const isHelmRecord = ({ type }: Secret): boolean => type === 'helm.sh/release.v1';
 const secretChange = (old: Secret, later: Secret): Finding | false =>
-  old.type !== 'helm.sh/release.v1' && !sameJson(old.data, later.data) && { effect: 'access-changed' };
+  !isHelmRecord(old) && !sameJson(old.data, later.data) && { effect: 'access-changed' };
 
 const secret: Rules<Secret> = {
   deleted: (old) => isToken(old) && { ...REGRANTED, detail: 'a token' },
-  created: (later) => isToken(later) && { effect: 'access-forgotten', detail: 'a token' },
+  created: (later) =>
+    isToken(later)
+      ? { effect: 'access-forgotten', detail: 'a token' }
+      : !isHelmRecord(later) && { effect: 'secret-forgotten' },
   changed: secretChange,
   replaced: secretChange,
+  unread: { forgotten: { effect: 'secret-forgotten' } },
 };
 
-/** The kinds that are compared, in that order. The numerous ones are last, because the comparison has a deadline. */
+/** The built-in kinds that are judged, in that order. The numerous ones are last, because the comparison has a deadline. */
 export const RULES: ReadonlyMap<Kind, Rules> = new Map<Kind, Rules>([
   ['PersistentVolume', volume],
   ['PersistentVolumeClaim', {}], // for `endangered.ts`
   ['VolumeAttachment', attachment],
   ['Node', node],
   ['Namespace', namespace],
-  ['CustomResourceDefinition', container],
+  ['CustomResourceDefinition', crd],
   ['ClusterRoleBinding', granting('subjects', 'roleRef')],
   ['RoleBinding', granting('subjects', 'roleRef')],
   ['ClusterRole', granting('rules')],

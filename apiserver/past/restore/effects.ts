@@ -1,13 +1,14 @@
 /** What happens when a whole cluster goes back to an earlier point, and what its operator should do. */
 
 import { shellWord } from '../../../base/shell-word.ts';
+import { groupBy } from '../../scheme/lists.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import type { Located } from '../objects.ts';
 
 /** The label of a volume that a restore has kept. Its value is the former reclaim policy. */
 export const KEPT_LABEL = 'restore.keelson/reclaim-policy';
 
-export const TOPICS = ['volumes', 'work', 'nodes', 'access'] as const;
+export const TOPICS = ['volumes', 'work', 'operators', 'nodes', 'access'] as const;
 
 interface Wording {
   readonly topic: (typeof TOPICS)[number];
@@ -69,13 +70,35 @@ const EFFECTS = {
   },
   'deletion-continues': {
     topic: 'work',
-    text: 'are being deleted, with all their objects',
-    advice: 'To keep them, restore an earlier point',
+    text: 'are being deleted, with all that they contain, own or manage',
+    advice: 'To keep them, restore an earlier point, or stop their operators and repeat any later rescue',
   },
   'pod-replaced': {
     topic: 'work',
     text: 'are stopped by their kubelets',
     advice: 'Their controllers replace them. Power off any unreachable node that has a Pod of a StatefulSet',
+  },
+  'crd-forgotten': {
+    topic: 'operators',
+    text: 'are forgotten, with all their objects',
+    advice:
+      'Undelete them before you install their operators again (docs/reference/recovery-plan.md#forgotten-objects)',
+  },
+  'custom-forgotten': {
+    topic: 'operators',
+    text: 'are forgotten, while what their operators created outside the cluster remains',
+    advice: 'Undelete them, or clean up after them',
+  },
+  'custom-returns': {
+    topic: 'operators',
+    text: 'return, although they were deleted later',
+    advice:
+      'Their operators may create again what they had removed. Stop an operator until you have checked its objects',
+  },
+  'custom-changed': {
+    topic: 'operators',
+    text: 'lose a later change',
+    advice: 'Their operators will undo it. To prevent that, stop an operator until you have repeated the change',
   },
   'node-forgotten': {
     topic: 'nodes',
@@ -91,6 +114,11 @@ const EFFECTS = {
     topic: 'nodes',
     text: 'lose a later change',
     advice: 'Repeat it. Reboot a node that has joined again, if its Pod range differs',
+  },
+  'node-ahead': {
+    topic: 'nodes',
+    text: 'have machines that keep state from after the point',
+    advice: 'Save or remove it (docs/reference/recovery-plan.md#what-the-machines-keep)',
   },
   'access-returns': {
     topic: 'access',
@@ -112,6 +140,11 @@ const EFFECTS = {
     text: 'are forgotten, with all that they allow or forbid',
     advice: 'Create them again, and issue new tokens for such ServiceAccounts',
   },
+  'secret-forgotten': {
+    topic: 'access',
+    text: 'are forgotten, and may be the only copy of a key',
+    advice: 'Undelete those that you need, before a program generates others in their place',
+  },
 } as const satisfies Record<string, Wording>;
 
 export type EffectId = keyof typeof EFFECTS;
@@ -126,13 +159,15 @@ export interface Finding {
 /** An object in a plan. Its texts are a user's, and may have control characters. */
 export interface Affected {
   readonly kind: string;
+  /** Set for a custom resource. */
+  readonly group?: string;
   readonly namespace: string;
   readonly name: string;
   readonly detail?: string;
   readonly command?: string;
 }
 
-/** One effect, with the first of its `count` objects. */
+/** One effect, with some of its `count` objects. */
 export interface Effect extends Wording {
   readonly id: EffectId;
   readonly count: number;
@@ -148,19 +183,44 @@ export const patching = (patch: object, ...flags: readonly string[]): Finding['k
   JSON.stringify(patch),
 ];
 
+/** Returns the `kind` and `group` by which a plan names a resource. */
+export const kindIn = ({ kind, group, builtIn }: Located['definition']): Pick<Affected, 'kind' | 'group'> =>
+  builtIn ? { kind } : { kind, group };
+
+/** Returns a name like `Secret` or `Database.example.com`. */
+export const kindText = ({ kind, group }: Pick<Affected, 'kind' | 'group'>): string =>
+  group === undefined ? kind : `${kind}.${group}`;
+
+/** Returns at most `limit` objects in their order. The kinds take turns, so that a numerous one hides no other. */
+export function sampleOf(objects: readonly Affected[], limit: number): readonly Affected[] {
+  const ranked = [...groupBy(objects, kindText).values()].flatMap((ofKind) => [...ofKind.entries()]);
+  const first = ranked.sort(([a], [b]) => a - b).slice(0, limit);
+  const chosen = new Set(first.map(([, object]) => object));
+  return objects.filter((object) => chosen.has(object));
+}
+
+interface Group {
+  readonly keys: Set<string>;
+  readonly countByResource: Map<string, number>;
+  readonly objects: Affected[];
+}
+
 /** Collects findings. The first one for an object and an effect counts. */
 export class Findings {
   /** The keys of the objects that the advised commands delete or scale down. */
   readonly stopped = new Set<string>();
-  readonly #groups = new Map<EffectId, { readonly keys: Set<string>; readonly objects: Affected[] }>();
+  readonly #groups = new Map<EffectId, Group>();
 
   add(place: Located, { effect, detail, kubectl }: Finding): void {
     if (kubectl?.[0] === 'delete' || kubectl?.[0] === 'scale') this.stopped.add(place.key);
-    const group = this.#groups.get(effect) ?? { keys: new Set(), objects: [] };
+    const group: Group = this.#groups.get(effect) ?? { keys: new Set(), countByResource: new Map(), objects: [] };
     this.#groups.set(effect, group);
-    if (group.keys.has(place.key) || group.keys.add(place.key).size > PAST_LIMITS.affectedObjects) return;
+    if (group.keys.has(place.key)) return;
+    const ofKind = (group.countByResource.get(place.definition.storagePath) ?? 0) + 1;
+    group.countByResource.set(place.definition.storagePath, ofKind);
+    if (group.keys.add(place.key).size > PAST_LIMITS.affectedObjects && ofKind > PAST_LIMITS.affectedOfKind) return;
     group.objects.push({
-      kind: place.definition.kind,
+      ...kindIn(place.definition),
       namespace: place.namespace,
       name: place.name,
       ...(detail && { detail: detail.slice(0, PAST_LIMITS.detailLength) }),
@@ -171,7 +231,9 @@ export class Findings {
   get effects(): readonly Effect[] {
     return (Object.keys(EFFECTS) as EffectId[]).flatMap((id) => {
       const group = this.#groups.get(id);
-      return group === undefined ? [] : [{ id, ...EFFECTS[id], count: group.keys.size, objects: [...group.objects] }];
+      if (group === undefined) return [];
+      const objects = sampleOf(group.objects, PAST_LIMITS.affectedObjects);
+      return [{ id, ...EFFECTS[id], count: group.keys.size, objects }];
     });
   }
 }

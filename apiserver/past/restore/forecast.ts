@@ -3,20 +3,22 @@ import { messageOf } from '../../../base/error-message.ts';
 import type { StatefulSet } from '../../api/apps/stateful-set.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
-import type { ResourceDefinition } from '../../registry/definition.ts';
 import { groupResource } from '../../registry/object-meta.ts';
 import { bytesForStore } from '../../registry/stored-form.ts';
 import { withKeys } from '../../scheme/pending-key.ts';
-import { resourcePrefix } from '../../store/keys.ts';
 import { isReadable, type Known, Model } from '../forecast/model.ts';
 import { isReclaimed } from '../forecast/volumes.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind, type Located } from '../objects.ts';
 import { type PastValue, valueAt } from '../span.ts';
-import { type Difference, judge, RULES, type Rules } from './differences.ts';
+import { type Compared, Comparison } from './comparison.ts';
+import { type KindCount, KindCounts } from './counts.ts';
+import { findDeletions } from './deletions.ts';
+import { type Difference, judge } from './differences.ts';
 import { type Effect, Findings, KEPT_LABEL, patching } from './effects.ts';
 import { findDoomed, findLaterUse, isFreedLater, retainsLater } from './endangered.ts';
-import { type ComparedKeys, LaterState, type LaterValue } from './later-state.ts';
+import type { LaterState } from './later-state.ts';
+import { Leftovers } from './leftovers.ts';
 import { StoredPoint, type StoredState } from './stored-point.ts';
 
 /** A history that has continued after the point. */
@@ -41,6 +43,7 @@ export interface Afterwards {
 /** The consequences of starting a cluster on an earlier state. */
 export interface RestoreForecast {
   readonly effects: readonly Effect[];
+  readonly kinds: readonly KindCount[];
   /** What could not be predicted, and why. */
   readonly unknown: readonly string[];
   /** The new values of the volumes to keep, each with the revision that it replaces. */
@@ -59,8 +62,10 @@ class Forecaster {
   readonly #state: StoredState;
   readonly #afterwards: Afterwards;
   readonly #point: StoredPoint;
-  readonly #kinds: readonly (readonly [ResourceDefinition, Rules])[];
+  readonly #comparison: Comparison;
   readonly #findings = new Findings();
+  readonly #counts = new KindCounts();
+  readonly #leftovers = new Leftovers();
   readonly #unknown: string[] = [];
   /** The reason to keep a volume, by its name. */
   readonly #reasons = new Map<string, string>();
@@ -73,20 +78,23 @@ class Forecaster {
     this.#state = state;
     this.#afterwards = afterwards;
     this.#point = new StoredPoint({ ...state, read: (...query) => this.#inTime(state.read(...query)) });
-    const builtIns = this.#point.objects.builtIns();
-    this.#kinds = [...RULES].flatMap(([kind, rules]) =>
-      builtIns.filter((definition) => definition.kind === kind).map((definition) => [definition, rules] as const),
-    );
+    this.#comparison = new Comparison(this.#point, state.prefix);
   }
 
   async run(): Promise<RestoreForecast> {
     const model = new Model(this.#point);
-    const [definition] = this.#kinds.find(([{ kind }]) => kind === 'PersistentVolume') ?? [];
+    const definition = this.#point.objects.builtIns().find(({ kind }) => kind === 'PersistentVolume');
     const all = (definition ? await model.list(definition, '') : []) as readonly Known<PersistentVolume>[];
     const volumes = all.filter((volume) => isReadable(volume) && isReclaimed(volume.object));
     await this.#findEndangered(model, volumes, { fate: 'is gone or will be deleted' });
     if (!(await this.#compareAll()))
       await this.#attempt('the unfinished work', PAST_LIMITS.pointMs, () => this.#judgeAlone());
+    await this.#attempt('the unfinished deletions', PAST_LIMITS.pointMs, async () => {
+      for await (const [place, finding] of findDeletions(this.#point)) this.#findings.add(place, finding);
+    });
+    const nodes = this.#point.objects.builtIns().find(({ kind }) => kind === 'Node');
+    for (const [name, finding] of this.#leftovers.findings())
+      if (nodes !== undefined) this.#findings.add(this.#point.objects.locate(nodes, '', name), finding);
     // No command in the plan may destroy a disk.
     const stopped = new Set([...this.#findings.stopped, ...this.#retaining]);
     const others = volumes.filter(({ name }) => !this.#reasons.has(name));
@@ -104,7 +112,13 @@ class Forecaster {
     if (example !== undefined)
       this.#unknown.push(`${counted(this.#unreadable.size, 'object')} could not be read, such as ${example}`);
     const needsPause = atRisk.length + failed.length > 0;
-    return { effects: this.#findings.effects, unknown: this.#unknown, keptVolumes, needsPause };
+    return {
+      effects: this.#findings.effects,
+      kinds: this.#counts.all,
+      unknown: this.#unknown,
+      keptVolumes,
+      needsPause,
+    };
   }
 
   async #findEndangered(
@@ -122,57 +136,48 @@ class Forecaster {
     if (!isPredicted) for (const { name } of volumes) this.#reasons.set(name, 'its claim could not be checked');
   }
 
-  /** Reports whether the newest state is known. */
+  /** Reports whether the newest state of the judged built-in kinds is known. */
   async #compareAll(): Promise<boolean> {
     const { histories, gap } = this.#afterwards;
-    const [before, endMs] = [this.#unknown.length, this.#state.clock.nowMs() + PAST_LIMITS.laterMs];
     if (gap !== undefined) this.#unknown.push(gap);
-    let keys: readonly ComparedKeys[] | undefined;
-    for (const history of histories)
-      await this.#attempt(`the changes in ${history.place}`, endMs - this.#state.clock.nowMs(), async () => {
-        keys ??= await this.#readKeys();
-        await this.#compare(history, new LaterState(keys, history.branchRevision));
+    if (histories.length > 0)
+      await this.#attempt('custom resources and the counts of other kinds', PAST_LIMITS.pointMs, () =>
+        this.#comparison.includeAllKinds(),
+      );
+    const endMs = this.#state.clock.nowMs() + PAST_LIMITS.laterMs;
+    let isKnown = gap === undefined;
+    for (const history of histories) {
+      const subject = `the changes in ${history.place}`;
+      const isDone = await this.#attempt(subject, endMs - this.#state.clock.nowMs(), async () => {
+        isKnown = (await this.#compare(history)) && isKnown;
       });
-    return this.#unknown.length === before;
-  }
-
-  async #readKeys(): Promise<readonly ComparedKeys[]> {
-    const { objects, past } = this.#point;
-    const found: ComparedKeys[] = [];
-    for (const [definition] of this.#kinds) {
-      const revisions = new Map<string, number>();
-      for await (const [{ key }, { revision }] of objects.list(definition, '', past.now)) revisions.set(key, revision);
-      const isNumerous = isKind({ definition }, 'Pod', 'Secret', 'ReplicaSet');
-      found.push({ prefix: resourcePrefix(this.#state.prefix, definition), revisions, isNumerous });
+      isKnown &&= isDone;
     }
-    return found;
+    return isKnown;
   }
 
-  async #compare(history: LaterHistory, later: LaterState): Promise<void> {
+  /** Reports whether all of the history could be read. */
+  async #compare(history: LaterHistory): Promise<boolean> {
+    const later = await this.#comparison.begin(history.branchRevision);
     const { fault, ...extent } = await history.read(later, this.#remainingMs());
     if (fault !== undefined) this.#unknown.push(`some changes in ${history.place} could not be read: ${fault}`);
-    for (const [definition, rules] of this.#kinds) {
-      for await (const value of this.#inTime(later.under(resourcePrefix(this.#state.prefix, definition), extent))) {
-        if (this.#afterwards.dropped.some((prefix) => value.key.startsWith(prefix))) continue;
-        const place = this.#point.objects.locateKey(definition, value.key);
-        const difference = await this.#decode(place, value);
-        if (difference === undefined) this.#unreadable.add(place.key);
-        else this.#judge(place, rules, difference);
-      }
+    for (const prefix of later.abandoned) this.#unknown.push(`${history.place} has too many objects under ${prefix}`);
+    for await (const compared of this.#inTime(this.#comparison.differences(later, extent)))
+      if (!this.#afterwards.dropped.some((prefix) => compared.place.key.startsWith(prefix))) this.#judge(compared);
+    return fault === undefined;
+  }
+
+  #judge({ place, fate, rules, difference }: Compared): void {
+    this.#counts.add(place, fate);
+    if (rules === undefined) return;
+    if (difference === undefined) {
+      const finding = rules.unread?.[fate];
+      if (finding === undefined) this.#unreadable.add(place.key);
+      else this.#findings.add(place, finding);
+      return;
     }
-  }
-
-  async #decode(place: Located, { last: value, isDeleted }: LaterValue): Promise<Difference | undefined> {
-    const { objects, past } = this.#point;
-    const old = await objects.at(past.now, place);
-    if (old !== undefined && old.metadata === undefined) return undefined;
-    const last = value && (await objects.shown(place.definition, value));
-    if (typeof last === 'object') return { old, last, isDeleted };
-    return isDeleted && old !== undefined ? { old, last: old, isDeleted } : undefined;
-  }
-
-  #judge(place: Located, rules: Rules, difference: Difference): void {
     for (const finding of judge(rules, difference)) this.#findings.add(place, finding);
+    this.#leftovers.add(place, difference);
     const keep = (name = '', reason?: string): void => {
       if (reason !== undefined && !this.#reasons.has(name)) this.#reasons.set(name, reason);
     };
@@ -185,7 +190,7 @@ class Forecaster {
 
   async #judgeAlone(): Promise<void> {
     const { objects, past } = this.#point;
-    for (const [definition, { alone }] of this.#kinds) {
+    for (const [definition, { alone }] of this.#comparison.judged) {
       if (alone === undefined) continue;
       for await (const [place, value] of objects.list(definition, '', past.now)) {
         const object = await objects.shown(definition, value);

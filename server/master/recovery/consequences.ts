@@ -28,7 +28,7 @@ export interface Sources {
   originOf(history: History): Origin | undefined;
 }
 
-/** Returns what the plan does to volumes, work, nodes and access. It never fails. */
+/** Returns what the plan does to volumes, work, operators, nodes and access. It never fails. */
 export async function findConsequences(plan: GenerationPlan, sources: Sources): Promise<RestoreForecast> {
   const { host, store } = sources;
   async function* read(range: KeyRange) {
@@ -46,7 +46,7 @@ export async function findConsequences(plan: GenerationPlan, sources: Sources): 
     );
   } catch (error) {
     const unknown = [`no forecast could be made, and no volume is protected: ${messageOf(error)}`];
-    return { effects: [], unknown, keptVolumes: [], needsPause: false };
+    return { effects: [], kinds: [], unknown, keptVolumes: [], needsPause: false };
   }
 }
 

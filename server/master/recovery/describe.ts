@@ -60,6 +60,7 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
     differingNames(settings.values, from.values).filter(
       (name) => name !== RELEASE_KEY && policyOf(name) !== 'detached' && !(name in (source.flags ?? {})),
     );
+  const { forecast } = plan;
   const added = revocations.length;
   const untilMs = plan.evidence.histories.at(-1)?.head.timeMs;
   return {
@@ -75,7 +76,7 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
     deletedTokens,
     release: releaseIn(settings.values),
     settings: { ofPoint: differing(known.newest), newest: differing(known.point) },
-    consequences: plan.forecast && { effects: plan.forecast.effects, unknown: plan.forecast.unknown },
+    consequences: forecast && { effects: forecast.effects, kinds: forecast.kinds, unknown: forecast.unknown },
     controllers: plan.pausesControllers || CONTROLLERS_PAUSE.revisionIn(point.records) > 0 ? 'paused' : 'running',
     warnings: [...plan.warnings, ...findDroppedChange(plan), ...adviceOf(plan)],
   };

@@ -21,6 +21,8 @@ export const RECOVERY_LIMITS = {
   /** The objects that the text of a plan names for one effect; fewer of the Pods that controllers replace. */
   listedObjects: 100,
   listedPods: 5,
+  /** The kinds whose counts it shows. */
+  listedKinds: 100,
   /** The number of values that are read from a member, or written to it, at once. */
   pageKeys: 64,
 } as const;

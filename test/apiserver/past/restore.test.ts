@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
 import { KEPT_LABEL } from '../../../apiserver/past/restore/effects.ts';
 import { type Afterwards, forecastRestore } from '../../../apiserver/past/restore/forecast.ts';
 import type { StoredState } from '../../../apiserver/past/restore/stored-point.ts';
@@ -79,13 +80,29 @@ const DONE = { status: { conditions: [{ type: 'Complete', status: 'True' }] } };
 const ONCE = { restartPolicy: 'Never' };
 const ran = (day: number): Row => row('CronJob', { status: { lastScheduleTime: `2026-01-0${day}T00:00:00Z` } });
 
+const HELD = { ...GOING, finalizers: ['a.io/b'] };
+
+function crd(kind: string): Row {
+  const plural = `${kind.toLowerCase()}s`;
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema }];
+  const spec = { group: 'a.io', scope: 'Namespaced', names: { kind, plural }, versions };
+  return row('CustomResourceDefinition', { spec, status: { acceptedNames: spec.names } }, { name: `${plural}.a.io` });
+}
+
+function custom(kind: string, rest: object = {}, meta: object = {}): Row {
+  const metadata = { name: 'a', namespace: 'a', uid: kind, ...meta };
+  const value = Buffer.from(JSON.stringify({ apiVersion: 'a.io/v1', kind, metadata, ...rest }));
+  return { key: `/registry/a.io/${kind.toLowerCase()}s/a/${metadata.name}`, value };
+}
+
 // biome-ignore format: one row a line
 const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[] | 'same' | 'unknown', effects: string][] = [
   ['a bound volume', [volume(), claim()], 'same', ''],
   ['a volume without its claim', [volume()], 'unknown', 'volume-kept'],
   ['a recycled volume', [volume({ persistentVolumeReclaimPolicy: 'Recycle' })], 'same', 'volume-kept'],
   ['a retained volume', [RETAINED], 'same', ''],
-  ['a terminating claim', [volume(), claim(GOING)], 'same', 'volume-kept'],
+  ['a terminating claim', [volume(), claim(GOING)], 'same', 'volume-kept deletion-continues'],
   ['a terminating namespace', [volume(), claim(), row('Namespace', {}, GOING)], 'unknown', 'volume-kept deletion-continues'],
   ['a claim whose owner is gone', [volume(), claim(ownedBy('ConfigMap'))], 'same', 'volume-kept'],
   ['a claim of an expiring Job', [volume(), claim(ownedBy('Job', 'batch/v1')), row('Job', { spec: { ttlSecondsAfterFinished: 9 }, ...DONE })], 'same', 'volume-kept'],
@@ -94,7 +111,7 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a StatefulSet at rest', member(1, { whenScaled: 'Delete', whenDeleted: 'Delete' }), 'same', ''],
   ['a StatefulSet that shrinks', member(0, { whenScaled: 'Delete' }), 'same', 'volume-kept'],
   ['a StatefulSet that shrinks and retains', member(0, {}), 'same', ''],
-  ['a terminating StatefulSet', member(1, { whenDeleted: 'Delete' }, GOING), 'same', 'volume-kept'],
+  ['a terminating StatefulSet', member(1, { whenDeleted: 'Delete' }, GOING), 'same', 'volume-kept deletion-continues'],
   ['a StatefulSet that later retained', member(1, { whenScaled: 'Delete' }), member(1, {}), 'volume-kept'],
   ['advice to scale a StatefulSet', member(1, { whenScaled: 'Delete' }), member(0, { whenScaled: 'Delete' }), 'volume-kept work-returns'],
   ['advice to scale one that retains', member(1, {}), member(0, {}), 'work-returns'],
@@ -106,7 +123,7 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a volume that was created', [], [volume(), claim()], 'volume-forgotten'],
   ['a volume that was bound', [volume({ claimRef: undefined })], [volume(), claim()], 'volume-kept volume-changed'],
   ['a volume that was resized', [volume(), claim()], [volume({ capacity: { storage: '2Gi' } }), claim()], 'volume-changed'],
-  ['an attachment', [], [row('VolumeAttachment')], 'attachment-changed'],
+  ['an attachment', [], [row('VolumeAttachment', { spec: { nodeName: 'a' } })], 'attachment-changed node-ahead'],
   ['a Job that finished', [row('Job')], [row('Job', DONE)], 'work-repeats'],
   ['a Job that expired', [row('Job')], [], 'work-repeats'],
   ['a finished Job that expired', [row('Job', DONE)], [], ''],
@@ -115,7 +132,7 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a CronJob that ran', [ran(1)], [ran(2)], 'work-repeats'],
   ['a Pod that finished', [pod(ONCE)], [pod(ONCE, 'Succeeded')], 'work-repeats'],
   ['a new Pod', [], [pod({})], 'work-forgotten'],
-  ['a new replica', [], [pod({ nodeName: 'a' }, 'Running', ownedBy('ReplicaSet'))], 'pod-replaced'],
+  ['a new replica', [], [pod({ nodeName: 'a' }, 'Running', ownedBy('ReplicaSet'))], 'pod-replaced node-ahead'],
   ['a stopped Deployment', [row('Deployment')], [row('Deployment', { spec: { replicas: 0 } })], 'work-returns'],
   ['a new node', [], [row('Node')], 'node-forgotten'],
   ['a deleted node', [row('Node')], [], 'node-returns'],
@@ -129,6 +146,16 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a deleted policy', [row('NetworkPolicy')], [], 'policy-returns'],
   ['a deleted webhook', [row('MutatingWebhookConfiguration')], [], 'policy-returns'],
   ['a restricted namespace', [row('Namespace')], [row('Namespace', {}, { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } })], 'access-changed'],
+  ['a new Secret', [], [row('Secret')], 'secret-forgotten'],
+  ['a new Secret that cannot be read', [], [{ ...row('Secret'), value: Buffer.from('k8s:enc:kms:v2:x:') }], 'secret-forgotten'],
+  ['a new CRD with an object', [], [custom('Queue'), crd('Queue')], 'crd-forgotten custom-forgotten'],
+  ['a deleted CRD with an object', [crd('Queue'), custom('Queue')], [], 'custom-returns'],
+  ["an operator's report", [crd('Queue'), custom('Queue')], [crd('Queue'), custom('Queue', { status: { a: 1 } })], ''],
+  ['a rescue', [crd('Queue'), custom('Queue', {}, HELD)], [crd('Queue'), custom('Queue', { spec: { keep: true } }, HELD)], 'deletion-continues custom-changed'],
+  ['a rescue that has ended', [crd('Queue'), custom('Queue', {}, HELD)], [crd('Queue')], 'deletion-continues'],
+  ['an orphan that an operator finalizes', [crd('Queue'), custom('Queue', {}, { finalizers: ['a.io/b'], ...ownedBy('Secret') })], 'unknown', 'deletion-continues'],
+  ['a terminating Service', [row('Service', {}, HELD)], 'same', 'deletion-continues'],
+  ['a terminating Pod', [pod({}, 'Running', GOING)], 'same', ''],
   ['a new policy', [], [row('NetworkPolicy')], 'access-forgotten'],
 ];
 
@@ -146,6 +173,76 @@ for (const [name, point, later, expected] of CASES)
       );
     }
   });
+
+test('the counts of each kind are those of the two states, and every custom resource is named', async () => {
+  const kinds = ['ConfigMap', 'Service', 'Secret', 'Queue', 'Topic'] as const;
+  const version = fc.constantFrom(undefined, 'x', 'y');
+  const objects = fc.array(fc.record({ kind: fc.constantFrom(...kinds), old: version, last: version }), {
+    size: 'medium',
+  });
+  const isCustom = (kind: string): boolean => kind === 'Queue' || kind === 'Topic';
+  await fc.assert(
+    fc.asyncProperty(objects, fc.boolean(), async (all, isComplete) => {
+      const rowsAt = (when: 'old' | 'last'): readonly Row[] => [
+        ...all.flatMap(({ kind, [when]: v }, i) =>
+          v === undefined ? [] : [(isCustom(kind) ? custom : row)(kind, {}, { name: `o${i}`, labels: { v } })],
+        ),
+        ...kinds.filter((kind) => isCustom(kind) && all.some((each) => each.kind === kind && each[when])).map(crd),
+      ];
+      const point = rowsAt('old');
+      const plan = await forecastRestore(stateOf(point), historyOf(point, rowsAt('last'), isComplete));
+      assert.deepEqual(plan.unknown, []);
+      const named = plan.effects.flatMap(({ objects }) => objects);
+      for (const kind of kinds) {
+        const differing = all.filter((each) => each.kind === kind && each.old !== each.last);
+        const { forgotten = 0, returned = 0, changed = 0 } = plan.kinds.find((each) => each.kind === kind) ?? {};
+        assert.deepEqual(
+          [forgotten, returned, forgotten + returned + changed],
+          [differing.filter(({ old }) => !old).length, differing.filter(({ last }) => !last).length, differing.length],
+        );
+        if (isCustom(kind)) assert.equal(named.filter((each) => each.kind === kind).length, differing.length);
+      }
+    }),
+    { numRuns: 25 },
+  );
+});
+
+test('a numerous kind hides no other, and the plan stays short', async () => {
+  const many = Array.from({ length: 10_050 }, (_, i) => custom('Queue', {}, { name: `q${i}` }));
+  const later = [crd('Queue'), crd('Topic'), ...many, custom('Topic')];
+  const plan = await forecastRestore(stateOf([]), historyOf([], later, true));
+  const { Objects, Operators = [] } = consequenceRows(plan);
+  assert.deepEqual(Objects, [
+    'CustomResourceDefinition: 2 forgotten',
+    'Queue.a.io: 10050 forgotten',
+    'Topic.a.io: 1 forgotten',
+  ]);
+  assert.equal(plan.effects.at(-1)?.objects.length, 10_000);
+  assert.equal(Operators.length, 105);
+  assert.ok(Operators.includes('  Topic.a.io a/a'));
+});
+
+test('a plan says what each machine keeps', async () => {
+  const node = (kubeletVersion: string): Row => row('Node', { status: { nodeInfo: { kubeletVersion } } });
+  const spec = {
+    nodeName: 'a',
+    volumes: ['rw', 'ro'].map((name) => ({ name, hostPath: { path: `/${name}` } })),
+    containers: [{ volumeMounts: [{ name: 'rw' }, { name: 'ro', readOnly: true }] }],
+  };
+  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['a'] }];
+  const disk = volume({
+    local: { path: '/d' },
+    nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+  });
+  const point = [node('v1.35.0'), pod(spec)];
+  const pods = ['b', 'c', 'd'].map((name) => pod(spec, 'Running', { name }));
+  const later = [node('v1.36.0'), pod(spec), ...pods, disk];
+  const { Nodes } = consequenceRows(await forecastRestore(stateOf(point), historyOf(point, later, true)));
+  assert.equal(
+    Nodes?.[1],
+    '  Node a (programs: kubelet v1.36.0; Pods: a/b, a/c and 1 more; local volumes: /d; host paths: /rw)',
+  );
+});
 
 test('the writes that a mistaken successor never received are not its changes', async () => {
   const point = [row('ClusterRoleBinding')];
