@@ -88,7 +88,7 @@ export const oldestWorkingContainerdFor = (minor: number): Version =>
   oldestContainerdFor(minor >= 38 ? minor : Math.min(minor, 35));
 
 /** Returns the location of Kubernetes' signed packages, which has all patches of the release. */
-export const packagesOf = (release: Release): string => `pkgs.k8s.io/core:/stable:/v${release}`;
+export const packagesOf = (release: string): string => `pkgs.k8s.io/core:/stable:/v${release}`;
 
 /** Returns the location of a program's files. */
 export const downloadsOf = (name: ProgramName, version: string): string =>

@@ -41,7 +41,8 @@ export async function runCheck(api: CheckApi, options: Options): Promise<Report>
   const unable = real.filter(({ node }) => node.health === 'no-network').slice(0, CHECK_LIMITS.examinedNodes);
   if (able.length > 0) {
     options.say(`starting Pods on ${counted(able.length, 'node')}`);
-    await interruptibly((signal) => runInNamespace(api, seen, { ...options, signal }));
+    const interruption = new ExitError(INTERRUPTED, 'the check was interrupted');
+    await interruptibly(interruption, (signal) => runInNamespace(api, seen, { ...options, signal }));
   }
   await forEachBounded([...able, ...unable], CHECK_LIMITS.concurrency, async (trial) => {
     trial.residents = await readResidents(api.read, trial.node.name);
@@ -70,10 +71,10 @@ async function runInNamespace(api: CheckApi, seen: Observations, options: RunOpt
   }
 }
 
-/** Lets `work` clean up after a signal. sudo and npm pass Ctrl-C on, so it may arrive twice. */
-async function interruptibly(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+/** Lets `work` clean up after a signal, and then throws `error`. sudo and npm pass Ctrl-C on, so it may arrive twice. */
+export async function interruptibly(error: Error, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const interruption = new AbortController();
-  const interrupt = (): void => interruption.abort(new ExitError(INTERRUPTED, 'the check was interrupted'));
+  const interrupt = (): void => interruption.abort(error);
   for (const name of SIGNALS) process.on(name, interrupt);
   try {
     await work(interruption.signal);

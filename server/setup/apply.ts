@@ -14,6 +14,7 @@ import type { Choices, Plan, Say, Situation, Step } from './model.ts';
 import { RECORD_FILE, RUN_DIRECTORY } from './places.ts';
 import { execute, runVisibly } from './program.ts';
 import { killShims } from './shims.ts';
+import { installKey } from './signing-key.ts';
 import { TASKS } from './tasks.ts';
 
 /** Errors: UsageError without systemd or root. */
@@ -120,6 +121,11 @@ export async function perform(step: Step, means: Means): Promise<unknown> {
       return execute(step.argv, step.journal);
     case 'keelson':
       return runVisibly(step, situation?.credentials);
+    case 'key':
+      return installKey(step);
+    case 'begin':
+    case 'end':
+      return ledger.mark(step.part, step.type);
     case 'kill-shims':
       return killShims(say);
     case 'task':

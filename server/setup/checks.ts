@@ -11,6 +11,7 @@ import { SETUP_LIMITS } from './limits.ts';
 import { MIB, reservedMibOf } from './memory.ts';
 import { type Facts, type Finding, INSTALLABLE, type Situation } from './model.ts';
 import { FILES, NODE } from './places.ts';
+import { checkResolver } from './resolver.ts';
 import { isWritable } from './steps.ts';
 
 const PRIVATE_RANGES = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
@@ -22,6 +23,7 @@ export const checkMachine = (situation: Situation, lacks: Lacks): readonly Findi
     ...checkSystem(situation),
     ...checkReservation(situation),
     ...checkNetwork(situation),
+    ...checkResolver(situation.facts),
     ...checkFirewall(situation),
     ...checkContainerd(situation.facts),
     ...checkPrograms(situation, lacks),

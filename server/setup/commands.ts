@@ -77,6 +77,7 @@ async function setUpMachine(request: Request, { ledger, say }: Means): Promise<v
     choices,
     cluster,
     hadContainerd: earlier?.hadContainerd ?? facts.activeUnits.includes('containerd'),
+    unfinished: earlier?.unfinished,
   };
   await ledger.note({ ...setup, isComplete: false });
   await apply(plan, { ledger, say, situation });

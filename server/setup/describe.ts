@@ -28,6 +28,11 @@ function describeStep(step: Step): readonly string[] {
       return [step.argv.map(shellWord).join(' ')];
     case 'keelson':
       return [['keelson', ...step.args].map(shellWord).join(' ')];
+    case 'key':
+      return [`download ${step.url} to ${step.path}, or a renewed copy if it has expired`];
+    case 'begin':
+    case 'end':
+      return [];
     case 'kill-shims':
       return ["kill the Pods' remaining processes"];
     case 'task':

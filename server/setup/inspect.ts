@@ -13,10 +13,11 @@ import { BALANCER_PORT, DATA_DIRECTORY, FILES, KUBELET_PORT, NODE, SERVICE_USER 
 import { locate, query, SYSTEM_PATH, succeeds } from './program.ts';
 import { readProxy } from './proxy.ts';
 import { hasFiles, listFiles, readIfAny } from './read.ts';
+import { inspectResolver } from './resolver.ts';
 import { when } from './steps.ts';
 
 const PROGRAMS = ['apt-get', 'dnf', 'runc', 'iptables', 'modprobe', 'kubectl', 'curl', 'tar'];
-const UNITS = ['keelson-server', 'keelson-balance', 'containerd', 'kubelet', 'firewalld', 'docker'];
+const UNITS = ['keelson-server', 'keelson-balance', 'containerd', 'kubelet', 'firewalld', 'docker', 'systemd-resolved'];
 const UNIT_PATH = ['/etc', '/usr/local/lib', '/usr/lib', '/lib'].map((prefix) => `${prefix}/systemd/system`);
 /** The interfaces of a Pod network. */
 const POD_INTERFACE = /^(?:cni|flannel|cali|cilium|tunl|vxlan|kube-)/;
@@ -34,6 +35,8 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
   ]);
   const paths = pathsOf(DATA_DIRECTORY);
   const state = readRecord(paths)?.state;
+  const kubeletSettings = readAll([NODE.kubeletConfig, ...listFiles(NODE.kubeletDropIns, '.conf')]);
+  const activeUnits = UNITS.filter((_, i) => states.split('\n')[i]?.startsWith('activ'));
   return {
     record,
     hashes: hashFiles([...Object.values(FILES), ...Object.keys(record.files), administrator.kubeconfig]),
@@ -42,10 +45,11 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
     versions,
     paths: { containerd: locate(SYSTEM_PATH, 'containerd') ?? '', runc: locate(SYSTEM_PATH, 'runc') ?? '' },
     containerd,
-    kubeletSettings: readAll([NODE.kubeletConfig, ...listFiles(NODE.kubeletDropIns, '.conf')]),
+    kubeletSettings,
+    resolver: inspectResolver(choices, { kubeletSettings, activeUnits }),
     proxy: readProxy(),
     units: Object.fromEntries(UNITS.map((name) => [name, locate(UNIT_PATH, `${name}.service`)]).filter(([, at]) => at)),
-    activeUnits: UNITS.filter((_, i) => states.split('\n')[i]?.startsWith('activ')),
+    activeUnits,
     hasUfw: /^ENABLED=yes/m.test(readIfAny('/etc/ufw/ufw.conf') ?? ''),
     ...modules,
     podInterfaces: readIfAny('/proc/net/dev')?.match(/(?<=^ *)(?:cni0|flannel(?:-v6)?\.1)(?=:)/gm) ?? [],

@@ -1,15 +1,15 @@
 /** The steps that install upstream's programs, with apt or else with dnf. */
 
-import type { Release } from '../../apiserver/scheme/releases.ts';
+import { minorOf, RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
 import { COMPONENTS, downloadsOf, type Program, type ProgramName, packagesOf } from '../../workloads/components.ts';
 import { CONTAINERD_UNIT } from './containerd.ts';
 import { publicFile } from './contents.ts';
 import { kubeletReleaseOf, type Lacks, wantedVersionOf } from './lacks.ts';
+import { SETUP_LIMITS } from './limits.ts';
 import type { Choices, Facts, FileSpec, Situation, Step } from './model.ts';
-import { FILES } from './places.ts';
-import { optional, remove, run, when, write } from './steps.ts';
+import { DOWNLOADS, FILES } from './places.ts';
+import { curl, optional, remove, run, when, write } from './steps.ts';
 
-const DOWNLOADS = '/var/cache/keelson-setup';
 const RUNC = '/usr/local/sbin/runc';
 const APT_KEY = '/etc/apt/keyrings/keelson-kubernetes.asc';
 const HELD = ['kubelet', 'kubeadm', 'kubectl'];
@@ -50,13 +50,20 @@ export function sourceSteps(situation: Situation): readonly Step[] {
   const release = kubeletReleaseOf(situation);
   if (!hasApt(facts)) return [write(dnfSource(request, release))];
   return [
-    run('mkdir', '-p', '/etc/apt/keyrings'),
-    download(`${urlOf(request, packagesOf(release))}/deb/Release.key`, APT_KEY),
+    keyStep(request, release),
     write(aptSource(request, release)),
     run('apt-get', 'update'),
     // An interrupted installation leaves them unheld.
     ...when(facts.isNode, run('apt-mark', 'hold', ...HELD)),
   ];
+}
+
+/** The newest repositories are the likeliest to have a renewed key, including those that this version does not know. */
+function keyStep(source: Source, release: Release): Step {
+  const keyOf = (each: string): string => `${urlOf(source, packagesOf(each))}/deb/Release.key`;
+  const newest = Math.max(...RELEASES.map(minorOf)) + SETUP_LIMITS.laterReleases;
+  const later = Array.from({ length: newest - minorOf(release) }, (_, i) => `1.${newest - i}`);
+  return { type: 'key', path: APT_KEY, url: keyOf(release), otherUrls: later.map(keyOf) };
 }
 
 /** Returns the steps that fetch and verify programs, and change none. */
@@ -149,5 +156,4 @@ function kubernetesSteps(
 
 const urlOf = ({ mirror }: Source, place: string): string => `${mirror ?? 'https:/'}/${place}`;
 
-const download = (url: string, path: string): Step =>
-  run('curl', '-fsSL', '--retry', '3', '--connect-timeout', '20', '--create-dirs', '-o', path, url);
+const download = (url: string, path: string): Step => run(...curl(url, path));

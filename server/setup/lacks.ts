@@ -6,7 +6,7 @@ import { isOlder, type Version, versionIn } from '../../base/semantic-version.ts
 import { COMPONENTS, imageOf, oldestContainerdFor } from '../../workloads/components.ts';
 import type { Facts, Installable, Situation } from './model.ts';
 import { FILES, NODE } from './places.ts';
-import { stateOf, when } from './steps.ts';
+import { isUnfinished, stateOf, when } from './steps.ts';
 
 /** A kubelet may be this many releases older than the API. Source: Kubernetes' version skew policy. */
 export const MAX_SKEW = 3;
@@ -28,6 +28,10 @@ export function findLacks(situation: Situation): Lacks {
     ...when(request.role === 'master' && !programs.includes('kubectl'), 'kubectl is missing'),
     ...when(!facts.hasCniPrograms, `the programs in ${NODE.cniPrograms} are missing`),
     ...checkWanted('kubelet', situation),
+    ...when(
+      request.installs && request.update !== undefined && isUnfinished(facts, 'kubernetes'),
+      "the installation of Kubernetes' packages was interrupted",
+    ),
   ];
   const [, minor] = (kubelet.length === 0 && versions.kubelet) || wantedVersionOf('kubelet', situation);
   const containerd = [

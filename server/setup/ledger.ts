@@ -6,7 +6,7 @@ import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { nodeHost } from '../host/node.ts';
 import { pick } from '../master/state/settings/values.ts';
 import { parseJson } from '../master/state/store.ts';
-import type { Edit, FileSpec, Setup, SetupRecord, Texts } from './model.ts';
+import type { Edit, FileSpec, Part, Setup, SetupRecord, Texts } from './model.ts';
 import { execute } from './program.ts';
 import { hashOf, isWritable } from './steps.ts';
 
@@ -58,6 +58,13 @@ export class Ledger {
     const { setup } = this.#record;
     assert(setup !== undefined, 'only a machine that is set up is updated');
     return this.note({ ...setup, ...changes });
+  }
+
+  /** Records that a part of an update begins or ends. */
+  mark(part: Part, event: 'begin' | 'end'): Promise<void> {
+    const others = (this.#record.setup?.unfinished ?? []).filter((each) => each !== part);
+    const unfinished = event === 'begin' ? [...others, part] : others;
+    return this.amend({ unfinished: unfinished.length === 0 ? undefined : unfinished });
   }
 
   /** Treats an edited file as setup's own if it has one of these contents. It writes nothing. */

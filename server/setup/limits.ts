@@ -35,6 +35,8 @@ export const SETUP_LIMITS = {
   responseBytes: 64 * 2 ** 20,
   /** A token or credentials on standard input. */
   inputChars: 64 * 1024,
+  /** The releases beyond the known ones in whose repositories a renewed signing key is sought. */
+  laterReleases: 3,
   pollMs: 1_000,
   /** A master with less gets a warning. */
   masterMemoryBytes: 1.7 * 2 ** 30,

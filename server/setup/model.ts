@@ -106,7 +106,15 @@ export interface Setup {
   readonly isComplete: boolean;
   /** What still has the old addresses during a move. */
   readonly move?: 'files' | 'pods' | undefined;
+  /** The parts of an update that have begun and not ended. */
+  readonly unfinished?: readonly Part[] | undefined;
 }
+
+/**
+ * A part of an update whose end the machine does not show: the installation of Keelson's package or of Kubernetes'
+ * packages, `kubeadm upgrade`, or a service's restart.
+ */
+export type Part = 'package' | 'kubernetes' | 'kubeadm' | 'keelson-server' | 'keelson-balance' | 'kubelet';
 
 /** The observed state of the machine. */
 export interface Facts {
@@ -123,6 +131,8 @@ export interface Facts {
   readonly containerd: { readonly config: string; readonly dropIns: string; readonly hasProxy: boolean };
   /** The text of the kubelet's configuration files, except for setup's defaults. */
   readonly kubeletSettings: string;
+  /** The file from which Pods get their name servers, and those among them that only the machine can reach. */
+  readonly resolver: { readonly path: string; readonly loopbacks: readonly string[] };
   /** The machine's variables for a proxy. They may contain a password. */
   readonly proxy: Texts;
   /** The paths of the installed units, by name. */
@@ -203,6 +213,13 @@ export interface Edit {
   readonly text: string;
 }
 
+/** A repository's signing key, and the places that may have a renewed copy. */
+export interface KeySource {
+  readonly path: string;
+  readonly url: string;
+  readonly otherUrls: readonly string[];
+}
+
 /** Every step can be repeated. */
 export type Step =
   | ({ readonly type: 'write' } & FileSpec)
@@ -215,6 +232,9 @@ export type Step =
   | { readonly type: 'run'; readonly argv: readonly string[]; readonly journal?: string }
   /** Another command of this program. It prints to the terminal; with `isQuiet`, only its errors. */
   | { readonly type: 'keelson'; readonly args: readonly string[]; readonly isQuiet?: boolean }
+  | ({ readonly type: 'key' } & KeySource)
+  /** Changes the record's unfinished parts. */
+  | { readonly type: 'begin' | 'end'; readonly part: Part }
   | { readonly type: 'kill-shims' }
   | { readonly type: 'task'; readonly task: Task };
 

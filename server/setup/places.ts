@@ -46,6 +46,7 @@ export const NODE = {
 export const RECORD_FILE = '/etc/keelson/setup.json';
 /** Holds the lock and short-lived secrets. */
 export const RUN_DIRECTORY = '/run/keelson-setup';
+export const DOWNLOADS = '/var/cache/keelson-setup';
 export const DATA_DIRECTORY = '/var/lib/keelson';
 export const LEARNED_SERVERS = '/var/lib/keelson-balance/servers.json';
 export const SERVICE_USER = 'keelson';

@@ -35,11 +35,14 @@ export function serviceSteps(
   { files, isStale = false }: { readonly files: readonly FileSpec[]; readonly isStale?: boolean },
 ): readonly Step[] {
   const changed = changedFiles(facts, files);
-  const restarts =
-    isStale || facts.record.setup?.isComplete === false || changed.some(({ path }) => isWritable(facts, path));
+  const restarts = isStale || facts.record.setup?.isComplete === false || replacesAny(facts, files);
   // `enable` also reloads the unit's drop-ins.
   return [...changed.map(write), control('enable', unit), control(restarts ? 'restart' : 'start', unit)];
 }
+
+/** Reports whether a plan gives any of the files other contents. */
+export const replacesAny = (facts: Facts, files: readonly FileSpec[]): boolean =>
+  changedFiles(facts, files).some(({ path }) => isWritable(facts, path));
 
 /** Returns the files whose contents differ from those on the machine. */
 export const changedFiles = ({ hashes }: Facts, files: readonly FileSpec[]): readonly FileSpec[] =>

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Facts, FileSpec, Step, Task } from './model.ts';
+import type { Facts, FileSpec, Part, Step, Task } from './model.ts';
 
 export const run = (...argv: readonly string[]): Step => ({ type: 'run', argv });
 export const write = (file: FileSpec): Step => ({ type: 'write', ...file });
@@ -11,6 +11,26 @@ export const optional = (steps: readonly Step[], consequence: string): Step => (
   consequence,
 });
 export const task = (name: Task): Step => ({ type: 'task', task: name });
+export const begin = (part: Part): Step => ({ type: 'begin', part });
+export const end = (part: Part): Step => ({ type: 'end', part });
+
+/** Reports whether an update was interrupted during a part. */
+export const isUnfinished = ({ record }: Pick<Facts, 'record'>, part: Part): boolean =>
+  record.setup?.unfinished?.includes(part) === true;
+
+/** Returns the command line of a download. */
+export const curl = (url: string, path: string): readonly string[] => [
+  'curl',
+  '-fsSL',
+  '--retry',
+  '3',
+  '--connect-timeout',
+  '20',
+  '--create-dirs',
+  '-o',
+  path,
+  url,
+];
 
 /** Returns the items if the condition holds, and none otherwise. */
 export const when = <T>(condition: boolean, ...items: readonly T[]): readonly T[] => (condition ? items : []);

@@ -9,6 +9,7 @@ import { hash } from 'node:crypto';
 import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { checksumIn } from '../../server/setup/checksum.ts';
+import { readKey } from '../../server/setup/openpgp.ts';
 import {
   COMPONENTS,
   downloadsOf,
@@ -41,7 +42,7 @@ async function tryProgram(name: ProgramName, architecture: string): Promise<stri
 
 async function tryPackages(place: string): Promise<string> {
   for (const key of ['deb/Release.key', 'rpm/repodata/repomd.xml.key'])
-    assert.match(String(await download(`${place}/${key}`)), /PGP PUBLIC KEY/);
+    assert.ok((readKey(String(await download(`${place}/${key}`)))?.expiresMs ?? 0) > Date.now(), `${key} has expired`);
   const packages = String(await download(`${place}/deb/Packages`));
   for (const name of ['kubelet', 'kubeadm', 'kubectl', 'kubernetes-cni'])
     assert.ok(packages.includes(`Package: ${name}\n`), name);

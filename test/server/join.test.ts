@@ -21,11 +21,14 @@ import { controlPlaneUrl } from '../../server/kubeadm/objects.ts';
 import { findCluster, requestGrant } from '../../server/master/membership/client.ts';
 import { joinStore } from '../../server/master/membership/join-store.ts';
 import { registerToken } from '../../server/master/membership/preshared-token.ts';
-import type { JoinGrant, JoinRequest } from '../../server/master/membership/protocol.ts';
+import { type JoinGrant, type JoinRequest, PAUSE_PATH } from '../../server/master/membership/protocol.ts';
 import { joinRoutes } from '../../server/master/membership/routes.ts';
+import { CONTROLLERS_PAUSE } from '../../server/master/recovery/pause.ts';
 import { settleAbandonedJoin } from '../../server/master/rollout/lock.ts';
 import type { MasterRecord } from '../../server/master/state/directory.ts';
 import { createAuthorities } from '../../server/master/state/keys/authorities.ts';
+import { MASTER_REQUEST } from '../../server/master/state/limits.ts';
+import { commit } from '../../server/master/state/store.ts';
 import {
   caHashOf,
   createToken,
@@ -75,6 +78,29 @@ describe('obtaining the credentials', () => {
     readonly skewMs?: number;
     readonly audit?: AuditLog;
   }
+
+  it('reports to a worker node whether the controllers are paused', async () => {
+    const readSettings = () => ({ shared, encrypts: false });
+    const routes = joinRoutes({ ...nodeHost, kv, authorities, peerUrl: firstPeer, readSettings, logger });
+    const tls = servingAs('kube-apiserver', ca);
+    const server = await serveApi({
+      clock: nodeClock,
+      handler: async (request) => routes(request) ?? textReply(404, ''),
+      host: '127.0.0.1',
+      port: 0,
+      tls: { cert: tls.certificatePem, key: tls.keyPem },
+      logger,
+      stop: () => undefined,
+    });
+    const texts = [];
+    for (const write of [CONTROLLERS_PAUSE.put({}), CONTROLLERS_PAUSE.delete()]) {
+      await commit(kv, [write]);
+      const url = `https://127.0.0.1:${server.port}${PAUSE_PATH}`;
+      texts.push((await nodeHost.send({ isInsecure: true }, { ...MASTER_REQUEST, url })).text);
+    }
+    await server.close();
+    assert.deepEqual(texts, ['{"isPaused":true}', '{"isPaused":false}']);
+  });
 
   /** Returns the grant or the error message, and whether the server received a token. */
   async function attempt(how: Attempt): Promise<readonly [outcome: JoinGrant | string, wasSent: boolean]> {

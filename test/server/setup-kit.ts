@@ -20,6 +20,7 @@ export const BLANK: Facts = {
   paths: { containerd: '/usr/bin/containerd', runc: '/usr/sbin/runc' },
   containerd: { config: 'SystemdCgroup = true', dropIns: '', hasProxy: false },
   kubeletSettings: '',
+  resolver: { path: '/etc/resolv.conf', loopbacks: [] },
   proxy: { HTTPS_PROXY: 'http://user:5ec2e7@proxy.example' },
   hasUfw: false,
   lacksModules: false,

@@ -4,9 +4,18 @@ import { createRequest } from '../../pki/certificate.ts';
 import { parseCertificateRequest } from '../../pki/certificate-request.ts';
 import { describeStages } from '../../server/setup/describe.ts';
 import { wantedVersionOf } from '../../server/setup/lacks.ts';
-import { type Facts, INSTALLABLE, type Installable, type Plan, type Request } from '../../server/setup/model.ts';
+import {
+  type Facts,
+  INSTALLABLE,
+  type Installable,
+  type Part,
+  type Plan,
+  type Request,
+  type Step,
+} from '../../server/setup/model.ts';
 import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
+import { hashOf, run } from '../../server/setup/steps.ts';
 import { withAddresses } from '../../server/setup/update/move.ts';
 import { planKeelson, planNode, type Stale } from '../../server/setup/update/plan.ts';
 import { readPackageFlag, readUpdate } from '../../server/setup/update/request.ts';
@@ -18,7 +27,7 @@ const CURRENT: Stale = {
   containerd: undefined,
   kubelet: undefined,
 };
-const NOTHING = { stale: CURRENT, file: undefined, move: undefined };
+const NOTHING = { stale: CURRENT, installation: [], move: undefined };
 const INSTALLATIONS = { containerd: /tar -C/, runc: /mv \S+runc/, kubelet: /apt-mark hold/ };
 const textOf = ({ stages }: Plan): string => describeStages(stages);
 
@@ -91,6 +100,100 @@ test('an interrupted update is finished, and only a new program needs a drain', 
       assert.deepEqual(text.match(/(?<=restart )\S+/g), [unit]);
       assert.equal(text.includes('Draining'), change === 'program' && !unit.startsWith('keelson'));
     }
+});
+
+/** A master during an update of everything. `done` has the commands that have finished since they were last needed. */
+class UpdatedMaster {
+  readonly done = new Set<string>();
+  readonly unfinished = new Set<Part>();
+  #situation: Awaited<ReturnType<typeof updateOf>>;
+  #stale = CURRENT;
+  #hasPackage = false;
+
+  constructor(situation: Awaited<ReturnType<typeof updateOf>>) {
+    this.#situation = situation;
+  }
+
+  plan(): readonly Step[] {
+    const { facts } = this.#situation;
+    const setup = { ...(facts.record.setup ?? assert.fail()), unfinished: [...this.unfinished] };
+    const situation = { ...this.#situation, facts: { ...facts, record: { ...facts.record, setup } } };
+    const installation = this.#hasPackage && !this.unfinished.has('package') ? [] : [run('unpack'), run('configure')];
+    const stale = this.#stale;
+    return [
+      ...stepsOf(planKeelson(situation, { stale, installation, move: undefined })),
+      ...stepsOf(planNode(situation, { stale, mayDrain: true })),
+    ];
+  }
+
+  /** A step that is killed has changed the files, but has not finished. */
+  take(step: Step, { isKilled = false } = {}): void {
+    if (step.type === 'begin') this.unfinished.add(step.part);
+    if (step.type === 'end' && !isKilled) this.unfinished.delete(step.part);
+    if (step.type === 'write') {
+      this.#situation = { ...this.#situation, facts: factsAfter(this.#situation, [step]) };
+      if (step.path === FILES.config) this.done.delete('systemctl restart keelson-server');
+    }
+    if (step.type !== 'run') return;
+    const command = step.argv.join(' ').replace(/^(apt-get install) (?!.*--download-only).* kubelet .*/, '$1');
+    if (command === 'unpack') this.#hasPackage = true;
+    if (command === 'apt-get install') {
+      const { facts } = this.#situation;
+      const versions = { ...facts.versions, kubelet: wantedVersionOf('kubelet', this.#situation) };
+      this.#situation = { ...this.#situation, facts: { ...facts, versions } };
+      this.#stale = { ...this.#stale, kubelet: 'program' };
+    }
+    if (isKilled) return;
+    this.done.add(command);
+    if (command === 'systemctl restart kubelet') this.restartKubelet();
+  }
+
+  restartKubelet(): void {
+    this.#stale = CURRENT;
+  }
+}
+
+test('an update that is killed at any step is finished by repeating it, even if the kubelet has restarted', async () => {
+  const current = await updateOf(REQUESTS['another master'], {}, ['kubelet']);
+  const [hashes, { record }] = [{ ...current.facts.hashes, [FILES.config]: hashOf('old') }, current.facts];
+  const files = { ...record.files, [FILES.config]: [hashOf('old')] };
+  const situation = { ...current, facts: { ...current.facts, hashes, record: { ...record, files } } };
+  const steps = new UpdatedMaster(situation).plan();
+  const needed = [
+    'configure',
+    'systemctl restart keelson-server',
+    'systemctl restart keelson-balance',
+    'apt-get install',
+    'kubeadm upgrade node',
+    'systemctl restart kubelet',
+  ];
+  for (const [count, killed] of steps.entries())
+    for (const restarts of [false, true]) {
+      const master = new UpdatedMaster(situation);
+      for (const step of steps.slice(0, count)) master.take(step);
+      master.take(killed, { isKilled: true });
+      if (restarts) master.restartKubelet();
+      for (const step of master.plan()) master.take(step);
+      const missing = [...needed.filter((command) => !master.done.has(command)), ...master.unfinished];
+      assert.deepEqual(missing, [], `after step ${count}`);
+      assert.doesNotMatch(describeStages([{ title: '', steps: master.plan() }]), /restart|install|evict/);
+    }
+});
+
+test('no node is drained while the controllers are paused', async () => {
+  for (const setup of Object.values(REQUESTS))
+    for (const outdated of [[], ...INSTALLABLE.map((name) => [name])])
+      for (const mayDrain of [true, false]) {
+        const plan = planNode(await updateOf(setup, { 'ignore-preflight-errors': 'all' }, outdated), {
+          stale: CURRENT,
+          mayDrain,
+          isPaused: true,
+        });
+        assert.deepEqual(
+          plan.findings.map(({ name, level }) => `${name} ${level}`),
+          textOf(plan).includes('evict') ? ['Paused conflict'] : [],
+        );
+      }
 });
 
 test('flags choose an older version, or keep the programs', async () => {

@@ -9,6 +9,7 @@ import { Ledger } from '../../server/setup/ledger.ts';
 import type { Facts, Request, Role } from '../../server/setup/model.ts';
 import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
+import { checkResolver, inspectResolver } from '../../server/setup/resolver.ts';
 import { idOf, isRestored, planRestore } from '../../server/setup/restore.ts';
 import { formatSetupToken, parseSetupToken } from '../../server/setup/token.ts';
 import { planUndo } from '../../server/setup/undo.ts';
@@ -248,4 +249,21 @@ test('the manual has the version of every component', () => {
       rows.some((row) => words.every((word) => row.includes(word))),
       words.join(),
     );
+});
+
+test("a name server on loopback gets a warning if it is in the kubelet's file", async (t) => {
+  const folder = await temporaryFolder();
+  t.after(() => folder.remove());
+  const path = join(folder.path, 'resolv.conf');
+  const kubeletSettings = `resolvConf: /missing\nresolvConf: "${path}"\n# resolvConf: /other`;
+  const rows = [
+    ['nameserver 10.0.0.2\nnameserver 127.0.0.53 # stub', 1],
+    ['nameserver ::1', 1],
+    ['# nameserver 127.0.0.1\nnameserver ::1234\nnameserver 10.127.0.1', 0],
+  ] as const;
+  for (const [text, count] of rows) {
+    writeFileSync(path, text);
+    const resolver = inspectResolver(REQUESTS['a worker'], { kubeletSettings, activeUnits: [] });
+    assert.equal(checkResolver({ ...BLANK, resolver }).length, count, text);
+  }
 });

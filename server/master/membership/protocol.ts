@@ -6,6 +6,13 @@ import type { ClusterSettings } from '../state/settings/values.ts';
 export const GREETING_PATH = '/keelson/v1/ca';
 /** POST, with a join token as bearer token: takes a `JoinRequest` and returns a `JoinGrant`. Changes nothing. */
 export const JOIN_PATH = '/keelson/v1/join';
+/** GET, without credentials: returns a `PauseReport`. A worker node asks before it evicts its Pods. */
+export const PAUSE_PATH = '/keelson/v1/pause';
+
+/** Whether a restore has paused the controllers. */
+export interface PauseReport {
+  readonly isPaused: boolean;
+}
 
 /** The information that a joining master needs before it can verify the cluster. */
 export interface Greeting {

@@ -1,4 +1,5 @@
 import type { AuditLog } from '../../../apiserver/audit/audit-log.ts';
+import { readPause } from '../../../apiserver/controller-runner/operator-pause.ts';
 import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply, textReply } from '../../../apiserver/handlers/reply.ts';
 import { DEFAULT_RELEASE } from '../../../apiserver/scheme/releases.ts';
@@ -17,7 +18,16 @@ import { caHashOf, findToken, parseToken, readToken } from '../state/token.ts';
 import { answerChallenge, DISCOVERY_PATH, tokenIdOf } from './discovery.ts';
 import { findPredecessor } from './predecessor.ts';
 import { openProofKey } from './preshared-token.ts';
-import { conflictOf, GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
+import {
+  conflictOf,
+  GREETING_PATH,
+  type Greeting,
+  JOIN_PATH,
+  type JoinGrant,
+  type JoinRequest,
+  PAUSE_PATH,
+  type PauseReport,
+} from './protocol.ts';
 
 /** The master that serves joins. */
 export interface JoinHost extends Pick<Host, 'clock' | 'random' | 'network'> {
@@ -68,6 +78,10 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
     if (request.url === JOIN_PATH && request.method === 'POST') return serve(request, audit);
     if (request.url === DISCOVERY_PATH && request.method === 'GET')
       return bounded(() => discover(host, request)).then(({ code, message }) => textReply(code, message));
+    if (request.url === PAUSE_PATH && request.method === 'GET')
+      return bounded(() => readPause(host.kv, { timeoutMs: MASTER_LIMITS.discoveryReadMs })).then((found) =>
+        typeof found === 'boolean' ? json({ isPaused: found }) : textReply(found.code, found.message),
+      );
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
     return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.clock.wallMs() }));
   };
@@ -146,7 +160,7 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
 
 const NEW_TOKEN = 'run keelson token create on a master to get a new one';
 
-const json = (body: Greeting | JoinGrant): Reply =>
+const json = (body: Greeting | JoinGrant | PauseReport): Reply =>
   bytesReply(200, 'application/json', JSON.stringify(body), { 'cache-control': 'no-store' });
 
 async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undefined> {

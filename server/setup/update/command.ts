@@ -21,7 +21,8 @@ import { restartForAddress, restartForCa } from './addons.ts';
 import { inspectCredentials, renewCredentials } from './credentials.ts';
 import { withAddresses } from './move.ts';
 import { readRelease, updateNode } from './node.ts';
-import { isInstalled, isStaged, runStaged } from './package.ts';
+import { installationOf, isStaged, runStaged } from './package.ts';
+import { readPause } from './pause.ts';
 import { planKeelson, planNode } from './plan.ts';
 import { readPackageFlag, readUpdate, type UpdateRequest } from './request.ts';
 import { findStale } from './stale.ts';
@@ -33,6 +34,8 @@ type Updating = Situation & { readonly request: UpdateRequest };
 
 /** Brings this machine up to date, and returns the exit code. Errors: UsageError, ExitError. */
 export async function update(given: Given, say: Say): Promise<number> {
+  // After a lost session, a line that cannot be printed must not end a step or its cleanup.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const file = readPackageFlag(given);
   if (file !== undefined && !isStaged()) return runStaged(file);
   await withLedger(async (ledger) => {
@@ -50,7 +53,7 @@ export async function update(given: Given, say: Say): Promise<number> {
     const situation = { request, facts, cluster, credentials: undefined, fresh: { token: '', backupKey: '' } };
     const isMoving = setup.move === 'files' || !isDeepStrictEqual(addressed, setup.cluster);
     await updateKeelson(situation, { file, isMoving }, means);
-    if (!(await awaitApi(request, means)) || !(await updateCredentials(request, say))) return;
+    if (!(await awaitApi(request, means)) || !(await updateCredentials(request, means))) return;
     await finishMove(situation, means);
     // The check would depend on machines that have yet to move.
     if (isMoving) return say(request.isDryRun ? DRY_RUN : `\n${request.name} uses the new addresses.`);
@@ -80,7 +83,8 @@ async function updateKeelson(
   const { request, cluster } = situation;
   const stale = await findStale();
   const move = isMoving ? { nodeIp: nodeIpOf(cluster) } : undefined;
-  const plan = planKeelson(situation, { stale, move, file: file && !(await isInstalled()) ? file : undefined });
+  const installation = file === undefined ? [] : await installationOf(file, situation.facts);
+  const plan = planKeelson(situation, { stale, move, installation });
   const errors = planNode(situation, { stale, mayDrain: false }).findings.filter(({ level }) => level !== 'warning');
   review({ ...plan, findings: [...plan.findings, ...errors] }, { isDryRun: false, say });
   const hasApi = isMoving && (await responds(`https://${BALANCER}`));
@@ -129,7 +133,7 @@ const responds = (url: string): Promise<boolean> =>
   );
 
 /** Reports whether the kubelet's credentials work afterwards. */
-async function updateCredentials(request: UpdateRequest, say: Say): Promise<boolean> {
+async function updateCredentials(request: UpdateRequest, { ledger, say }: Means): Promise<boolean> {
   const found = await inspectCredentials(request);
   if (found.certificate === 'current' && !found.hasNewCas) return true;
   say("Replacing the kubelet's credentials");
@@ -138,12 +142,18 @@ async function updateCredentials(request: UpdateRequest, say: Say): Promise<bool
     return found.certificate !== 'rejected';
   }
   if (request.role === 'master' && found.certificate !== 'current') await restartForCa(found.caPem);
+  await ledger.mark('kubelet', 'begin');
   await renewCredentials(request, found, say);
+  await ledger.mark('kubelet', 'end');
   return true;
 }
 
 async function finishMove(situation: Situation, { ledger, say }: Means): Promise<void> {
   if (ledger.record.setup?.move === undefined || situation.request.isDryRun) return;
+  if (await readPause(situation.request.role))
+    return say(
+      'The controllers are paused, so kube-proxy and the network plugin keep the old address. Repeat this command after keelson controllers resume.',
+    );
   await restartForAddress(situation, say);
   await ledger.amend({ move: undefined });
 }

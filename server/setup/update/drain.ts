@@ -5,14 +5,13 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import { SETUP_CORDON_ANNOTATION } from '../../../workloads/components.ts';
 import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
+import { interruptibly } from '../../check/run.ts';
 import { readPodsOn } from '../../check/survey.ts';
 import { NOT_FOUND } from '../../master/state/admin-api.ts';
 import { podName } from '../../nodes/pod-state.ts';
 import type { Say } from '../model.ts';
 import { messageIn, type NodeApi } from '../node-api.ts';
 import { waitFor } from '../wait.ts';
-
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** Returns the kind of the controller that would replace a Pod. */
 export const ownerKindOf = ({ metadata }: Pod): string | undefined =>
@@ -28,37 +27,37 @@ export async function drain(api: NodeApi, name: string, wait: { say: Say; timeou
   const node = await api.read<Node>(path);
   if (node === undefined) throw createFailure(`the cluster has no node ${name}; restart the kubelet to register it`);
   const wasInService = node.spec.unschedulable !== true;
-  if (wasInService)
-    await api.call('PATCH', path, {
-      metadata: { annotations: { [SETUP_CORDON_ANNOTATION]: 'true' } },
-      spec: { unschedulable: true },
-    });
-  const pods = await readPodsOn(api.read, name);
+  const cordon = { metadata: { annotations: { [SETUP_CORDON_ANNOTATION]: 'true' } }, spec: { unschedulable: true } };
+  await interruptibly(createFailure('the drain was interrupted'), async (signal) => {
+    try {
+      if (wasInService) await api.call('PATCH', path, cordon);
+      await evictAll(api, await readPodsOn(api.read, name), { ...wait, name, signal });
+      signal.throwIfAborted();
+    } catch (error) {
+      if (wasInService) await uncordon(api, name).catch(() => wait.say(`  ${name} stays cordoned`));
+      throw error;
+    }
+  });
+}
+
+async function evictAll(
+  api: NodeApi,
+  pods: readonly Pod[],
+  { name, signal, ...wait }: { name: string; signal: AbortSignal; say: Say; timeoutMs: number },
+): Promise<void> {
   for (const pod of pods.filter((each) => ownerKindOf(each) === undefined && !hasEnded(each)))
     wait.say(`  the Pod ${podName(pod)} has no controller, and keeps running`);
   // A Pod that tolerates the cordon may come back, and is evicted only once.
   const uids = new Set(pods.filter(isMovable).map(({ metadata }) => metadata.uid));
   const advice = 'if no other node can take its Pods, --drain=false keeps them running';
   if (uids.size > 0) wait.say(`  evicting the node's Pods; ${advice}`);
-  const interruption = new AbortController();
-  const interrupt = (): void => interruption.abort(createFailure('the drain was interrupted'));
-  const look = async (): Promise<string | undefined> => {
-    if (interruption.signal.aborted) return undefined;
+  await waitFor({ ...wait, advice }, async () => {
+    if (signal.aborted) return undefined;
     const left = (await readPodsOn(api.read, name)).filter(({ metadata }) => uids.has(metadata.uid));
     const refusals = [];
     for (const pod of left) if (pod.metadata.deletionTimestamp === undefined) refusals.push(await evict(api, pod));
     return refusals.find(Boolean) ?? (left[0] && `the Pod ${podName(left[0])} to stop`);
-  };
-  for (const signal of SIGNALS) process.on(signal, interrupt);
-  try {
-    await waitFor({ ...wait, advice }, look);
-    interruption.signal.throwIfAborted();
-  } catch (error) {
-    if (wasInService) await uncordon(api, name).catch(() => wait.say(`  ${name} stays cordoned`));
-    throw error;
-  } finally {
-    for (const signal of SIGNALS) process.off(signal, interrupt);
-  }
+  });
 }
 
 /** Lifts the cordon of an update, and reports whether the node takes Pods. Errors: ExitError. */

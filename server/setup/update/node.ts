@@ -23,6 +23,7 @@ import { connect, connectAsKubelet } from '../node-api.ts';
 import { query } from '../program.ts';
 import { allowedStages } from '../services.ts';
 import { isMovable } from './drain.ts';
+import { readPause } from './pause.ts';
 import { planNode } from './plan.ts';
 import { findStale } from './stale.ts';
 
@@ -36,9 +37,11 @@ export async function updateNode(before: Situation, means: Means): Promise<void>
   const cluster = { ...before.cluster, release: await readRelease() };
   const offeredKubelet = await refreshPackages({ ...before, cluster }, means);
   const facts = await inspectMachine(ledger.record, request);
+  const mayDrain = request.update?.drains === true && (await hasOtherNode(before));
   const options = {
     stale: await findStale(),
-    mayDrain: request.update?.drains === true && (await hasOtherNode(before)),
+    mayDrain,
+    isPaused: mayDrain && (await readPause(request.role)),
   };
   const reserving = (reservedMib: Choices['reservedMib']): Situation => ({
     ...before,

@@ -7,39 +7,77 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { EXIT, UsageError } from '../../../config/usage-error.ts';
 import { withLock } from '../apply.ts';
-import type { PackageFile } from '../model.ts';
+import { aptInstall } from '../install.ts';
+import type { Facts, PackageFile, Step } from '../model.ts';
 import { RUN_DIRECTORY } from '../places.ts';
 import { execute, locate, query, SYSTEM_PATH, succeeds } from '../program.ts';
+import { isUnfinished, run } from '../steps.ts';
+import { archiveSteps, BRIDGE, COMMAND, HOME, MANUAL, type Unpacked } from './archive.ts';
 
 /** /var and /tmp may not allow programs. */
 const STAGE = '/usr/local/lib/keelson-update';
-const STAGED_HOME = `${STAGE}/usr/lib/keelson`;
+const ARCHIVE_PREFIX = '/usr/local';
 
 /** Reports whether this process is the program of an unpacked package. */
 export const isStaged = (): boolean => process.argv[1]?.startsWith(`${STAGE}/`) === true;
 
 /** Returns the folder of the installed Keelson. */
-export const installedHome = (): string =>
+const installedHome = (): string =>
   dirname(dirname(realpathSync(locate(SYSTEM_PATH, 'keelson') ?? process.argv[1] ?? '')));
 
-/** Reports whether the unpacked package has the installed files. */
-export const isInstalled = (): Promise<boolean> =>
-  succeeds('diff', '--recursive', '--brief', '--no-dereference', '--exclude=caches', STAGED_HOME, installedHome());
+/** Returns the steps that install the unpacked package; none if it is installed completely. Errors: ExitError. */
+export async function installationOf({ path, format }: PackageFile, facts: Facts): Promise<readonly Step[]> {
+  const trees = [`${STAGE}/usr/${HOME}`, installedHome()];
+  const isSame = await succeeds('diff', '--recursive', '--brief', '--no-dereference', '--exclude=caches', ...trees);
+  if (isSame && !isUnfinished(facts, 'package')) return [];
+  if (format === 'deb') return aptInstall('--reinstall', '--allow-downgrades', '--allow-change-held-packages', path);
+  if (format === 'rpm') return [run('rpm', '--upgrade', '--force', path)];
+  return [...archiveSteps(await inspectArchive(`${STAGE}/usr`, ARCHIVE_PREFIX)), run('systemctl', 'daemon-reload')];
+}
+
+/** Observes an archive that is unpacked in `source`, and its installation in `prefix`. Errors: ExitError. */
+export async function inspectArchive(source: string, prefix: string): Promise<Unpacked> {
+  const found = await execute([
+    'find',
+    source,
+    '-path',
+    `${source}/${HOME}`,
+    '-prune',
+    '-o',
+    '-type',
+    'f',
+    '-printf',
+    '%P\\n',
+  ]);
+  return {
+    source,
+    prefix,
+    program: relative(realpathSync(`${source}/${HOME}`), realpathSync(`${source}/${COMMAND}`)),
+    hasManual: existsSync(`${source}/${MANUAL}`),
+    files: found
+      .split('\n')
+      .filter((file) => file !== '' && !file.startsWith(`${MANUAL}/`))
+      .sort(),
+    isBridged: realpathSync(`${prefix}/${COMMAND}`).includes(`/${BRIDGE}/`),
+  };
+}
 
 /** Runs this command line with the package's program, and returns its exit code. Errors: UsageError. */
 export function runStaged(file: PackageFile): Promise<number> {
   const home = installedHome();
-  if (home !== (file.format === 'tar.gz' ? '/usr/local/lib/keelson' : '/usr/lib/keelson'))
+  const homes = file.format === 'tar.gz' ? [HOME, BRIDGE].map((each) => `${ARCHIVE_PREFIX}/${each}`) : [`/usr/${HOME}`];
+  if (!homes.includes(home))
     throw new UsageError(
       `--package: Keelson is installed in ${home}, so use ${file.format === 'tar.gz' ? 'the Debian package or the RPM' : 'the archive'}`,
     );
   const clear = () => rm(STAGE, { recursive: true, force: true });
   return withLock(join(RUN_DIRECTORY, 'package'), async () => {
+    // The program of an earlier update may have outlived its command, and still needs its files.
+    await withLock(RUN_DIRECTORY, clear);
     try {
-      await clear();
       return await runToEnd(await unpack(file));
     } finally {
       await clear();

@@ -4,53 +4,64 @@ import { minorOf } from '../../../apiserver/scheme/releases.ts';
 import { checkContainerd, checkPrograms, checkReservation } from '../checks.ts';
 import { containerdFiles } from '../containerd.ts';
 import { balancerConfig, masterConfig } from '../contents.ts';
-import { warning, withIgnored } from '../findings.ts';
-import { aptInstall, basicSteps, downloadSteps, replaceSteps } from '../install.ts';
+import { conflict, warning, withIgnored } from '../findings.ts';
+import { basicSteps, downloadSteps, replaceSteps } from '../install.ts';
 import { kubeletFiles } from '../kubelet.ts';
 import { finalVersionOf, findLacks, type Lacks } from '../lacks.ts';
-import {
-  type Finding,
-  INSTALLABLE,
-  type PackageFile,
-  type Plan,
-  type Situation,
-  type Stage,
-  type Step,
-} from '../model.ts';
+import { type Finding, INSTALLABLE, type Plan, type Situation, type Stage, type Step } from '../model.ts';
 import { FILES, LEARNED_SERVERS, NODE } from '../places.ts';
-import { allowedStages, changedFiles, control, serviceSteps, systemSteps } from '../services.ts';
-import { edit, isWritable, run, task, when, write } from '../steps.ts';
+import { checkResolver } from '../resolver.ts';
+import { allowedStages, changedFiles, control, replacesAny, serviceSteps, systemSteps } from '../services.ts';
+import { begin, edit, end, isUnfinished, isWritable, run, task, when, write } from '../steps.ts';
 
 /** What has changed since each service started. */
 export type Stale = Readonly<
   Record<'keelson-server' | 'keelson-balance' | 'containerd' | 'kubelet', 'program' | 'file' | undefined>
 >;
 
+type KeelsonUnit = 'keelson-server' | 'keelson-balance';
+
 interface KeelsonChanges {
   readonly stale: Stale;
-  /** Undefined if it is installed already. */
-  readonly file: PackageFile | undefined;
+  /** The steps that install Keelson's package; none if it is installed already. */
+  readonly installation: readonly Step[];
   /** Set if addresses change. `nodeIp` is the kubelet's flag. */
   readonly move: { readonly nodeIp: string } | undefined;
 }
 
 /** Returns the steps for Keelson's own package and services, and for new addresses. They need no API. */
-export function planKeelson(situation: Situation, { stale, file, move }: KeelsonChanges): Plan {
+export function planKeelson(situation: Situation, { stale, installation, move }: KeelsonChanges): Plan {
   const { request, facts, cluster } = situation;
   const config = when(request.role === 'master', masterConfig(situation, { join: cluster.apiUrls.join() }));
   const balancer = [balancerConfig(cluster)];
-  const restart = (unit: keyof Stale, files: typeof config): readonly Step[] =>
-    serviceSteps(facts, unit, { files, isStale: file !== undefined || stale[unit] !== undefined });
+  const installs = installation.length > 0;
+  const isStale = (unit: KeelsonUnit): boolean => installs || stale[unit] !== undefined || isUnfinished(facts, unit);
+  const restart = (unit: KeelsonUnit, files: typeof config): readonly Step[] => {
+    const steps = serviceSteps(facts, unit, { files, isStale: isStale(unit) });
+    return isStale(unit) || replacesAny(facts, files) ? [begin(unit), ...steps, end(unit)] : steps;
+  };
+  const restarted = when<KeelsonUnit>(
+    move === undefined,
+    ...when(request.role === 'master', 'keelson-server' as const),
+    'keelson-balance',
+  );
   // The master runs during the installation, so that a busy or failing package manager does not keep it down.
-  const install = { title: 'Installing the package', steps: file === undefined ? [] : packageSteps(file) };
+  const install = {
+    title: 'Installing the package',
+    steps: when(installs, begin('package'), ...restarted.map(begin), ...installation, end('package')),
+  };
   if (move !== undefined) {
     const steps = [...changedFiles(facts, [...config, ...balancer]).map(write), ...moveSteps(situation, move.nodeIp)];
     return { findings: [], stages: allowedStages(facts, [install, { title: 'Changing the addresses', steps }]) };
   }
-  const master = [...when(file !== undefined, task('await-masters')), ...restart('keelson-server', config)];
+  const master = [...when(installs, task('await-masters')), ...restart('keelson-server', config)];
   return withoutEdited(
     situation,
-    [],
+    warning(
+      'Package',
+      !installs && isUnfinished(facts, 'package'),
+      "the installation of Keelson's package was interrupted; repeat this command with --package",
+    ),
     [
       install,
       { title: 'Updating the master', steps: when(request.role === 'master', ...master) },
@@ -59,36 +70,61 @@ export function planKeelson(situation: Situation, { stale, file, move }: Keelson
   );
 }
 
+interface NodeChanges {
+  readonly stale: Stale;
+  readonly mayDrain: boolean;
+  /** Whether the controllers are paused. */
+  readonly isPaused?: boolean;
+}
+
 /** Returns the steps for the node's programs and files. Everything is downloaded before a Pod is evicted. */
-export function planNode(situation: Situation, { stale, mayDrain }: { stale: Stale; mayDrain: boolean }): Plan {
+export function planNode(situation: Situation, { stale, mayDrain, isPaused = false }: NodeChanges): Plan {
   const { request, facts } = situation;
   const lacks = findLacks(situation);
   const replaced = INSTALLABLE.filter((name) => request.installs && lacks[name].length > 0);
-  const isNewKubelet = replaced.includes('kubelet') || stale.kubelet === 'program';
+  const installsKubelet = replaced.includes('kubelet');
+  const isNewKubelet = installsKubelet || stale.kubelet === 'program' || isUnfinished(facts, 'kubeadm');
+  const restartsKubelet = isNewKubelet || isUnfinished(facts, 'kubelet');
   const drains = mayDrain && (replaced.length > 0 || isNewKubelet || stale.containerd === 'program');
   const versions = replaced.map((name) => `${name} ${finalVersionOf(name, situation, lacks).join('.')}`).join(', ');
   const runtime = containerdFiles(situation, finalVersionOf('containerd', situation, lacks));
   const kubelet = kubeletFiles(situation, finalVersionOf('kubelet', situation, lacks));
-  const restart = (unit: 'containerd' | 'kubelet', files: typeof kubelet): readonly Step[] =>
-    serviceSteps(facts, unit, { files, isStale: replaced.includes(unit) || stale[unit] !== undefined });
+  const restart = (unit: 'containerd' | 'kubelet', files: typeof kubelet, isNew: boolean): readonly Step[] =>
+    serviceSteps(facts, unit, { files, isStale: isNew || stale[unit] !== undefined });
+  const replacement = [
+    ...when(installsKubelet, begin('kubeadm'), begin('kubernetes')),
+    ...replaceSteps(situation, lacks),
+    ...when(installsKubelet, end('kubernetes')),
+  ];
+  const pause = conflict(
+    'Paused',
+    drains && isPaused,
+    'the controllers are paused, so nothing would replace the evicted Pods; run keelson controllers resume on a master, or add --drain=false',
+  );
   const downloads = [...basicSteps(situation, lacks), ...downloadSteps(situation, lacks)];
   const onMaster = [...when(isWritable(facts, facts.administrator.kubeconfig), task('kubeconfig')), task('kube-proxy')];
-  return withoutEdited(situation, checkNode(situation, lacks), [
-    { title: 'Downloading', steps: when(request.installs, ...downloads) },
-    { title: 'Draining the node', steps: when(drains, task('drain')) },
-    { title: `Installing ${versions}`, steps: when(request.installs, ...replaceSteps(situation, lacks)) },
-    {
-      title: 'Updating the node',
-      steps: [
-        ...systemSteps(situation),
-        ...restart('containerd', runtime),
-        ...when(isNewKubelet, ...upgradeSteps(situation)),
-        ...restart('kubelet', kubelet),
-        ...when(request.role === 'master', ...onMaster),
-      ],
-    },
-    { title: 'Checking the node', steps: [task('return-to-service'), task('annotate')] },
-  ]);
+  return withoutEdited(
+    situation,
+    [...checkNode(situation, lacks), ...pause],
+    [
+      { title: 'Downloading', steps: when(request.installs, ...downloads) },
+      { title: 'Draining the node', steps: when(drains, task('drain')) },
+      { title: `Installing ${versions}`, steps: when(request.installs, ...replacement) },
+      {
+        title: 'Updating the node',
+        steps: [
+          ...when(isNewKubelet, begin('kubeadm')),
+          ...systemSteps(situation),
+          ...restart('containerd', runtime, replaced.includes('containerd')),
+          ...when(isNewKubelet, ...upgradeSteps(situation)),
+          ...restart('kubelet', kubelet, restartsKubelet),
+          ...when(restartsKubelet, end('kubeadm'), end('kubelet')),
+          ...when(request.role === 'master', ...onMaster),
+        ],
+      },
+      { title: 'Checking the node', steps: [task('return-to-service'), task('annotate')] },
+    ],
+  );
 }
 
 function checkNode(situation: Situation, lacks: Lacks): readonly Finding[] {
@@ -98,6 +134,7 @@ function checkNode(situation: Situation, lacks: Lacks): readonly Finding[] {
     ...checkContainerd(facts),
     ...checkPrograms(situation, lacks),
     ...checkReservation(situation),
+    ...checkResolver(facts),
     ...warning(
       'KubeletVersion',
       kubelet[1] < minorOf(cluster.release),
@@ -113,16 +150,6 @@ function withoutEdited({ facts }: Situation, findings: readonly Finding[], stage
     warning('File', !isWritable(facts, path), `${path} was edited, and stays as it is`),
   );
   return { findings: [...findings, ...kept], stages: allowedStages(facts, stages) };
-}
-
-function packageSteps({ path, format }: PackageFile): readonly Step[] {
-  if (format === 'deb') return aptInstall('--reinstall', '--allow-downgrades', '--allow-change-held-packages', path);
-  if (format === 'rpm') return [run('rpm', '--upgrade', '--force', path)];
-  return [
-    run('rm', '-rf', '/usr/local/lib/keelson', '/usr/local/share/doc/keelson'),
-    run('tar', '-C', '/usr/local', '--no-same-owner', '--no-overwrite-dir', '-xzf', path),
-    run('systemctl', 'daemon-reload'),
-  ];
 }
 
 /** In a file that the user has edited, only the addresses change. A master is not ready until most have moved. */
