@@ -1,3 +1,4 @@
+import { isatty } from 'node:tty';
 import { isDeepStrictEqual } from 'node:util';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
 import { VERSION } from '../../../base/version.ts';
@@ -34,8 +35,7 @@ type Updating = Situation & { readonly request: UpdateRequest };
 
 /** Brings this machine up to date, and returns the exit code. Errors: UsageError, ExitError. */
 export async function update(given: Given, say: Say): Promise<number> {
-  // After a lost session, a line that cannot be printed must not end a step or its cleanup.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  tolerateLostSession();
   const file = readPackageFlag(given);
   if (file !== undefined && !isStaged()) return runStaged(file);
   await withLedger(async (ledger) => {
@@ -61,6 +61,16 @@ export async function update(given: Given, say: Say): Promise<number> {
     if (!request.isDryRun) say(`\n${request.name} is up to date, with Keelson ${VERSION}.`);
   });
   return EXIT.ok;
+}
+
+/** A line that cannot be printed must not end a step or its cleanup. */
+function tolerateLostSession(): void {
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  const terminals = [0, 1, 2].filter((fd) => isatty(fd));
+  // Node crashes if it exits normally after its terminal has hung up.
+  process.once('exit', () => {
+    if (!terminals.every((fd) => isatty(fd))) process.removeAllListeners('SIGHUP').kill(process.pid, 'SIGHUP');
+  });
 }
 
 /** Returns the recorded setup. A master that was moved by hand knows its addresses better. */
