@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { pemSections } from '../../base/pem.ts';
 
-/** A primary key. Its `id` stays when its life is extended. */
+/** A primary key. Its `id`, the fingerprint, stays when its life is extended. */
 export interface PublicKey {
   readonly id: string;
   readonly expiresMs: number;
@@ -16,8 +16,8 @@ interface Packet {
 
 const TAGS = { signature: 2, publicKey: 6, subkey: 14 } as const;
 const SUBPACKETS = { creation: 2, keyLife: 9 } as const;
-/** The types of the signatures by which a key certifies its names or itself. */
-const CERTIFICATIONS = [0x10, 0x11, 0x12, 0x13, 0x1f];
+/** The types of the signatures that certify a key's names. */
+const CERTIFICATIONS = [0x10, 0x11, 0x12, 0x13];
 
 /** Returns the first key in an armored text, or undefined unless that is well-formed and of version 4. */
 export function readKey(text: string): PublicKey | undefined {
@@ -27,14 +27,18 @@ export function readKey(text: string): PublicKey | undefined {
   try {
     const [key, ...rest] = packetsIn(bytes);
     if (key?.tag !== TAGS.publicKey || key.body[0] !== 4) return undefined;
+    const prefix = Buffer.from([0x99, key.body.length >> 8, key.body.length & 0xff]);
+    const fingerprint = hash('sha1', Buffer.concat([prefix, key.body]), 'buffer');
     const end = rest.findIndex(({ tag }) => tag === TAGS.publicKey || tag === TAGS.subkey);
     const newest = (end < 0 ? rest : rest.slice(0, end))
       .filter(({ tag, body }) => tag === TAGS.signature && body[0] === 4 && CERTIFICATIONS.includes(body.readUInt8(1)))
+      // A signature names its issuer by the end of the fingerprint. Only the key's own ones set its life.
+      .filter(({ body }) => body.includes(fingerprint.subarray(-8)))
       .map(({ body }) => timesIn(body))
       .sort((a, b) => a.creation - b.creation)
       .at(-1);
     const expiresMs = newest?.keyLife ? (key.body.readUInt32BE(1) + newest.keyLife) * 1000 : Number.POSITIVE_INFINITY;
-    return { id: hash('sha256', key.body), expiresMs };
+    return { id: fingerprint.toString('hex'), expiresMs };
   } catch (error) {
     if (error instanceof RangeError) return undefined;
     throw error;
