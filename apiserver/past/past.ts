@@ -93,7 +93,9 @@ export class Past {
       return this.locate({ revision });
     // The times are lost when an API server restarts, but the revisions are not.
     const advice = isTime && revision === undefined ? '; try a revision from keelson history' : '';
-    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}${advice}`);
+    const other =
+      archived.length > 0 && this.timeline === undefined ? '; for a point before a restore, add --timeline' : '';
+    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}${advice}${other}`);
   }
 
   /** Errors: ApiError 400. */

@@ -123,7 +123,12 @@ const workload: Rules<Deployment> = {
 /** Labels select a namespace's level of Pod security, and the policies and webhooks that apply to it. */
 const relabeled = (old: KubeObject, later: KubeObject): Finding | false =>
   !sameJson(old.metadata?.labels, later.metadata?.labels) && { effect: 'access-changed', detail: 'other labels' };
-const namespace: Rules = { changed: relabeled, replaced: relabeled };
+const namespace: Rules = {
+  deleted: (old) => !isTerminating(old) && { effect: 'namespace-returns' },
+  created: () => ({ effect: 'namespace-forgotten' }),
+  changed: relabeled,
+  replaced: relabeled,
+};
 
 /** Operators write the status themselves, but take their orders from labels and annotations too. */
 function customChange(old: KubeObject, later: KubeObject): Finding | false {

@@ -36,7 +36,8 @@ const EFFECTS = {
   'volume-forgotten': {
     topic: 'volumes',
     text: 'are forgotten, while their disks remain',
-    advice: 'Bring them back before their claims get new ones (docs/reference/recovery-plan.md#forgotten-objects)',
+    advice:
+      'Undelete their claims before a program creates empty ones (docs/reference/recovery-plan.md#forgotten-objects)',
   },
   'volume-changed': {
     topic: 'volumes',
@@ -47,6 +48,16 @@ const EFFECTS = {
     topic: 'volumes',
     text: 'were attached or detached later',
     advice: 'If a Pod cannot mount its disk, detach the disk at its provider',
+  },
+  'namespace-forgotten': {
+    topic: 'work',
+    text: 'are forgotten, with all that they contain',
+    advice: 'Undelete those that you need (docs/reference/recovery-plan.md#forgotten-objects)',
+  },
+  'namespace-returns': {
+    topic: 'work',
+    text: 'return with all that they contained, although they were deleted later',
+    advice: 'Check their objects before you resume the controllers',
   },
   'work-repeats': {
     topic: 'work',

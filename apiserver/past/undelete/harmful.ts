@@ -1,4 +1,5 @@
 import type { CronJob } from '../../api/batch/cron-job.ts';
+import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import { finishedSince, lastStateOf } from '../forecast/finished-work.ts';
 import { Forecast } from '../forecast/forecast.ts';
 import { harmText, RUNS_AGAIN } from '../harms.ts';
@@ -38,8 +39,20 @@ export async function skipHarmful(
   for (const [i, item] of restored.entries()) {
     const verdict = await forecast.assess(item, item.object);
     item.verdict = verdict.consequences.length + verdict.hidden > 0 ? verdict : {};
+    if (verdict.harms.includes('data-loss')) adviseClaim(item, items);
     for (const harm of verdict.harms) settle(item, 'skipped', harmText(harm));
     if (i % PAST_LIMITS.objectsPerTurn === 0) await query.objects.yieldTurn();
   }
   return restored.some(({ todo }) => todo !== 'create');
+}
+
+/** A volume that returns without its claim is reclaimed, so the flag that allows that must not be the only advice. */
+function adviseClaim(item: Item, items: readonly Item[]): void {
+  const claim = isKind(item, 'PersistentVolume') ? (item.object as PersistentVolume).spec.claimRef : undefined;
+  if (claim === undefined) return;
+  const title = `its claim ${claim.namespace}/${claim.name}`;
+  const planned = items.find(({ uid }) => uid === claim.uid);
+  if (planned === undefined) item.notes.unshift(`to keep its disk, undelete ${title} instead`);
+  else if (planned.outcome === 'skipped')
+    item.notes.unshift(`${title} does not return; to keep its disk, create another volume for that`);
 }

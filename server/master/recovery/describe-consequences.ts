@@ -28,7 +28,7 @@ export function consequenceRows({ effects, kinds, unknown }: ConsequencesSummary
 }
 
 const andMore = (count: number): readonly string[] =>
-  count > 0 ? [`and ${count} more; see docs/reference/recovery-plan.md#dry-runs for the list`] : [];
+  count > 0 ? [`and ${count} more; to list them, see docs/reference/recovery-plan.md#dry-runs`] : [];
 
 function describeCounts(kinds: readonly KindCount[]): readonly string[] {
   const lines = kinds.slice(0, RECOVERY_LIMITS.listedKinds).map(({ forgotten, returned, changed, ...kind }) => {

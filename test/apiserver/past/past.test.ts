@@ -130,6 +130,14 @@ describe('undelete of an application', () => {
     );
   });
 
+  it('advises the claim if a volume would be reclaimed without it', async () => {
+    const volume = { resource: 'persistentvolumes', name: original.volume.metadata.name };
+    await removeShop();
+    await rejects(409, /to keep its disk, undelete its claim shop\/data-db-0 instead/, 'undelete', volume);
+    await cluster.undelete(shop);
+    await cluster.settled('shop');
+  });
+
   it('binds a retained volume again', async () => {
     const volume = `/api/v1/persistentvolumes/${original.volume.metadata.name}`;
     await cluster.ok('PATCH', volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
@@ -229,6 +237,21 @@ describe('undelete of single objects', () => {
     await rejects(409, /its owner ConfigMap "between" will be deleted/, 'undelete', map('indirect'));
     assert.deepEqual(await cluster.undelete(map('served')), ['configmaps/served restored']);
     await cluster.remove('/apis/apiregistration.k8s.io/v1/apiservices/v1.aggregated.io');
+  });
+
+  it('warns of a volume whose claim is skipped', async () => {
+    const ownerReferences = [{ apiVersion: 'forgotten.io/v1', kind: 'Database', name: 'orders', uid: 'gone' }];
+    const claims = core('hold', 'persistentvolumeclaims');
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    await cluster.ok('POST', '/api/v1/namespaces', { metadata: { name: 'hold' } });
+    await cluster.ok('POST', claims, { metadata: { name: 'data', ownerReferences }, spec });
+    const bound = await cluster.until(`${claims}/data`, ({ status }) => status.phase === 'Bound');
+    await cluster.remove('/api/v1/namespaces/hold');
+    await cluster.until('/api/v1/persistentvolumes', (list) =>
+      list.items.every(({ metadata }: Body) => metadata.name !== bound.spec.volumeName),
+    );
+    const lines = await cluster.undelete({ resource: 'namespaces', name: 'hold' });
+    assert.match(lines.join('\n'), /skipped: its claim hold\/data does not return; to keep its disk/);
   });
 
   it('does not write an object that its present CRD could not read', async () => {

@@ -146,6 +146,8 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a deleted policy', [row('NetworkPolicy')], [], 'policy-returns'],
   ['a deleted webhook', [row('MutatingWebhookConfiguration')], [], 'policy-returns'],
   ['a restricted namespace', [row('Namespace')], [row('Namespace', {}, { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } })], 'access-changed'],
+  ['a new namespace', [], [row('Namespace')], 'namespace-forgotten'],
+  ['a deleted namespace', [row('Namespace')], [], 'namespace-returns'],
   ['a new Secret', [], [row('Secret')], 'secret-forgotten'],
   ['a new Secret that cannot be read', [], [{ ...row('Secret'), value: Buffer.from('k8s:enc:kms:v2:x:') }], 'secret-forgotten'],
   ['a new CRD with an object', [], [custom('Queue'), crd('Queue')], 'crd-forgotten custom-forgotten'],
