@@ -12,7 +12,7 @@ import { S3_LIMITS } from '../limits.ts';
 import type { RequestCounts } from '../object-store.ts';
 import { type Attempt, runAttempts } from './s3-attempts.ts';
 import { S3CredentialSource } from './s3-credentials.ts';
-import { S3Error } from './s3-error.ts';
+import { type Failed, S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { S3Transport, slicesOf } from './s3-transport.ts';
 import { parseDocument } from './s3-xml.ts';
@@ -81,7 +81,7 @@ export class S3Client {
       const document = await parseDocument(text);
       // CompleteMultipartUpload can fail after it has sent the status 200.
       if (document?.name === 'Error' || text.includes('<Error>'))
-        throw new S3Error(this.#describe(request), response, document);
+        throw new S3Error(this.#failed(request), response, document);
       return { document, etag: response.headers.etag ?? '' };
     });
   }
@@ -144,7 +144,7 @@ export class S3Client {
     this.#attempts = this.#io.attempts ?? S3_LIMITS.attempts;
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
-    throw new S3Error(this.#describe(request), response, await parseDocument(await textOf(response)));
+    throw new S3Error(this.#failed(request), response, await parseDocument(await textOf(response)));
   }
 
   #unreachable(request: S3Request, error: unknown): ArchiveError {
@@ -152,9 +152,20 @@ export class S3Client {
     return new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${messageOf(error).trim()}${advice}`);
   }
 
+  #failed(request: S3Request): Failed {
+    return { what: this.#describe(request), permission: permissionOf(request, this.#settings.prefix) };
+  }
+
   #describe({ method, key }: S3Request): string {
     return `${method} ${this.#settings.bucketUrlIn(this.#region)}${key}`;
   }
+}
+
+/** A listing's URL has only the bucket, so the prefix, which a policy may restrict, is named here. */
+function permissionOf({ method, key, query }: S3Request, prefix: string): string {
+  if (key === '') return prefix === '' ? 's3:ListBucket' : `s3:ListBucket for the prefix ${prefix}`;
+  if (method === 'DELETE') return query?.['uploadId'] === undefined ? 's3:DeleteObject' : 's3:AbortMultipartUpload';
+  return method === 'GET' ? 's3:GetObject' : 's3:PutObject';
 }
 
 /**

@@ -14,6 +14,12 @@ const RETRIED_CODES = ['SlowDown', 'InternalError', 'RequestTimeout', 'Condition
 /** The statuses with which S3 rejects a request for the wrong region. */
 const REGION_STATUSES = [301, 307, 400];
 
+/** A request, and the permission that it needs, in words. */
+export interface Failed {
+  readonly what: string;
+  readonly permission: string;
+}
+
 /** An error response. Its message is not kept, because S3's messages can quote credentials. */
 export class S3Error extends ArchiveError {
   readonly status: number;
@@ -21,9 +27,14 @@ export class S3Error extends ArchiveError {
   /** The bucket's region, if the response may be about a wrong one. */
   readonly region: string | undefined;
 
-  constructor(what: string, { statusCode: status = 0, headers }: IncomingMessage, document: XmlElement | undefined) {
+  constructor(
+    { what, permission }: Failed,
+    { statusCode: status = 0, headers }: IncomingMessage,
+    document: XmlElement | undefined,
+  ) {
     const code = /^[\w.]{1,64}$/.exec(textIn(document, 'Code') ?? '')?.[0] ?? '';
-    const advice = ADVICE.get(status === 301 ? 'PermanentRedirect' : code);
+    const advice =
+      code === 'AccessDenied' ? `it needs ${permission}` : ADVICE.get(status === 301 ? 'PermanentRedirect' : code);
     super('UNAVAILABLE', `${`${what}: S3 responded with ${status} ${code}`.trim()}${advice ? ` (${advice})` : ''}`);
     this.status = status;
     this.s3Code = code;

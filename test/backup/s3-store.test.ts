@@ -164,6 +164,14 @@ test('if access to an object is denied, a listing decides whether it is missing'
   await assert.rejects(store.remove('a'), /403 AccessDenied/);
 });
 
+test('a denied request names its permission', async (t) => {
+  const { store } = await scripted(t, new Array<Respond>(8).fill(failure(403, 'AccessDenied')));
+  await assert.rejects(store.list(''), /AccessDenied \(it needs s3:ListBucket\)$/);
+  await assert.rejects(store.put('a', []), /it needs s3:PutObject/);
+  await assert.rejects(buffer(store.get('a')), /it needs s3:GetObject/);
+  await assert.rejects(store.remove('a'), /it needs s3:DeleteObject/);
+});
+
 test('a listing is read as XML, and a truncated one is an error', async (t) => {
   const listing = `<?xml version="1.0"?>
     <ListBucketResult xmlns="n"><!-- <Contents> --><IsTruncated>false</IsTruncated>
