@@ -3,11 +3,11 @@
  * extended, the repositories of the older ones may keep an expired copy (kubernetes/release, issue 3818).
  */
 
-import { rm } from 'node:fs/promises';
+import { chmod, rm } from 'node:fs/promises';
 import { createFailure } from '../../config/usage-error.ts';
 import { writeAtomically } from './ledger.ts';
 import type { KeySource } from './model.ts';
-import { readKey } from './openpgp.ts';
+import { type PublicKey, readKey } from './openpgp.ts';
 import { DOWNLOADS } from './places.ts';
 import { execute, succeeds } from './program.ts';
 import { readIfAny } from './read.ts';
@@ -26,16 +26,26 @@ export async function installKey({ path, url, otherUrls }: KeySource, scratch = 
       const other = readKey(text);
       return other?.id === key.id && other.expiresMs > Date.now();
     };
-    if (isRenewal(readIfAny(path) ?? '')) return;
+    const installed = readIfAny(path);
+    // apt reads the key as another user, and the administrator may have saved it for root alone.
+    if (isRenewal(installed ?? '')) return await chmod(path, 0o644);
     for (const other of otherUrls) {
       const text = await fetchOther(other);
       if (isRenewal(text)) return await writeAtomically({ path, text, mode: 0o644 });
     }
     throw createFailure(
       `the key ${url} expired on ${new Date(key.expiresMs).toISOString().slice(0, 10)}, and no other release has a renewed copy; ` +
+        (installed === undefined ? '' : `${path} ${faultOf(installed, key)}; `) +
         `check this machine's clock, save a renewed copy as ${path}, or continue with --install=false`,
     );
   } finally {
     await rm(scratch, { force: true });
   }
+}
+
+/** Says why a text is no renewal of a key. */
+function faultOf(text: string, key: PublicKey): string {
+  const found = readKey(text);
+  if (found === undefined) return 'is not an ASCII-armored key, as gpg --export --armor writes it';
+  return found.id === key.id ? 'has expired too' : `has another key than ${key.id.toUpperCase()}`;
 }

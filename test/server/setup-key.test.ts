@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readKey } from '../../server/setup/openpgp.ts';
@@ -60,19 +60,28 @@ test('an expired key is replaced by a renewed copy of the same key', { skip }, a
   const at = (name: string): string => join(folder.path, name);
   for (const [name, text] of Object.entries(KEYS)) writeFileSync(at(name), text);
   const path = at('installed');
-  const rows: readonly [own: Name, installed: Name | undefined, others: readonly string[], expected: Name | RegExp][] =
-    [
-      ['other', 'renewed', [], 'other'],
-      ['expired', undefined, ['missing', 'other', 'expired', 'renewed'], 'renewed'],
-      ['expired', 'renewed', [], 'renewed'],
-      ['expired', 'expired', ['missing', 'other'], /expired on 2020-12-31.*save a renewed copy as .*--install=false/],
-    ];
+  const rows: readonly [
+    own: Name,
+    installed: Name | 'binary' | undefined,
+    others: readonly string[],
+    expected: Name | RegExp,
+  ][] = [
+    ['other', 'renewed', [], 'other'],
+    ['expired', undefined, ['missing', 'other', 'expired', 'renewed'], 'renewed'],
+    ['expired', 'renewed', [], 'renewed'],
+    ['expired', 'expired', ['missing', 'other'], /expired on 2020-12-31.*expired too.*save a renewed copy as /],
+    ['expired', 'other', [], /has another key than 9F98AF76/],
+    ['expired', 'binary', [], /is not an ASCII-armored key.*--install=false/],
+  ];
   for (const [own, installed, others, expected] of rows) {
     rmSync(path, { force: true });
-    if (installed !== undefined) writeFileSync(path, KEYS[installed]);
+    const binary = Buffer.from(KEYS.renewed.split('\n').slice(2, -3).join(''), 'base64');
+    if (installed !== undefined)
+      writeFileSync(path, installed === 'binary' ? binary : KEYS[installed], { mode: 0o600 });
     const [url = '', ...otherUrls] = [own, ...others].map((name) => `file://${at(name)}`);
     const installing = installKey({ path, url, otherUrls }, at('scratch'));
     if (expected instanceof RegExp) await assert.rejects(installing, expected);
     else assert.equal(await installing.then(() => readFileSync(path, 'utf8')), KEYS[expected]);
+    if (expected === installed) assert.equal(statSync(path).mode & 0o777, 0o644);
   }
 });

@@ -148,7 +148,7 @@ async function updateCredentials(request: UpdateRequest, { ledger, say }: Means)
   if (found.certificate === 'current' && !found.hasNewCas) return true;
   say("Replacing the kubelet's credentials");
   if (request.isDryRun) {
-    if (found.certificate === 'rejected') say(DRY_RUN);
+    if (found.certificate === 'rejected') say(`\nThe node's steps cannot be shown without them.${DRY_RUN}`);
     return found.certificate !== 'rejected';
   }
   if (request.role === 'master' && found.certificate !== 'current') await restartForCa(found.caPem);

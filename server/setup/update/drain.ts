@@ -35,6 +35,9 @@ export async function drain(api: NodeApi, name: string, wait: { say: Say; timeou
       signal.throwIfAborted();
     } catch (error) {
       if (wasInService) await uncordon(api, name).catch(() => wait.say(`  ${name} stays cordoned`));
+      // The earlier run may have left the node half updated.
+      else if (node.metadata.annotations?.[SETUP_CORDON_ANNOTATION] !== undefined)
+        wait.say(`  an earlier update has cordoned ${name}, which stays so until an update finishes`);
       throw error;
     }
   });
