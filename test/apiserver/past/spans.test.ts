@@ -95,6 +95,7 @@ describe('the past as a sequence of spans', () => {
   it('reads another timeline only if it ends before the live history, and only with permission', async () => {
     const past = pastOf([[17, 30]], { timeline: 1 });
     assert.equal(await statesOf(past), '55@60 -@54 25@30 15@24');
+    await assert.rejects(pastOf([[40, 59]]).locate({ revision: 30 }), /before a restore, add --timeline$/);
     past.usesArchive = false;
     await assert.rejects(past.locate({ revision: 55 }), /requires the verb "history"/);
     await assert.rejects(statesOf(pastOf([[1, 52]], { timeline: 1 })), /does not end before the store's history/);
