@@ -51,8 +51,8 @@ export const ARCHIVER_LIMITS = {
 export type ArchiverLimits = Readonly<typeof ARCHIVER_LIMITS>;
 
 export const ARCHIVE_LIMITS = {
-  /** The values that a restore keeps in memory if it has to run commands. */
-  replayCacheBytes: 32 * 1024 * 1024,
+  /** The part of a process's memory for the values of a replay that needs the state machine. */
+  replayCacheShare: 1 / 32,
   /** A reader rejects a larger chunk instead of allocating it. */
   maxChunkBytes: 256 * MIB,
   /** The size of a chunk of a base, and of a write to the backend during a replay. */

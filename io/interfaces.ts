@@ -55,8 +55,6 @@ export interface DiskFile {
   read(offset: number, sizeBytes: number): Promise<Uint8Array>;
   /** Fills `into` from `offset` and returns the number of bytes read, which is smaller at the end of the file. */
   readInto(offset: number, into: Uint8Array): Promise<number>;
-  /** Like `readInto`, but synchronous. For short reads and callers that cannot wait. */
-  readIntoNow(offset: number, into: Uint8Array): number;
   /**
    * Writes the parts consecutively at `offset`. They are not durable before `sync`, unless `durable` is set: then they
    * are durable when this resolves, in a single system call if the file was opened with `durableWrites`, and must be

@@ -1,7 +1,7 @@
 import { sizeText } from '../base/size-text.ts';
 import { StoreError } from '../base/store-error.ts';
 import type { MemoryPlan } from '../io/memory-plan.ts';
-import { indexBytesOf, type MachineMemory } from '../storage/machine/memory-size.ts';
+import type { MachineMemory } from '../storage/machine/memory-size.ts';
 import { MVCC_LIMITS } from '../storage/mvcc/limits.ts';
 import type { MemberConfig } from './config.ts';
 
@@ -29,8 +29,8 @@ export function secondIndexBytes({ keys }: MachineMemory, liveBytes: number): nu
 }
 
 /** Errors: INTERNAL with a message for the operator, if the process would be killed for holding this state. */
-export function assertIndexFits(plan: MemoryPlan, memory: MachineMemory): void {
-  if (indexBytesOf(memory) <= plan.budgetBytes) return;
+export function assertIndexFits(plan: MemoryPlan, indexBytes: number): void {
+  if (indexBytes <= plan.budgetBytes) return;
   throw new StoreError(
     'INTERNAL',
     `the index of the store's keys and history needs more than the ${sizeText(plan.budgetBytes)} that the memory limit of ${sizeText(plan.limitBytes)} leaves for it. The data is unchanged. Raise the limit, or compact and delete keys on a machine with more memory`,

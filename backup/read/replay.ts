@@ -1,10 +1,13 @@
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
+import { type MemoryPlan, planMemory } from '../../io/memory-plan.ts';
 import { applyAlone } from '../../member/apply/entry-values.ts';
+import { assertIndexFits } from '../../member/memory-shares.ts';
 import { decodeStateHashRow } from '../../proto/gen/command.ts';
 import type { Entry } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { EntryWrites, Machine, RevisionPair } from '../../storage/machine/machine.ts';
+import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { appliedRow, META, readApplied, stateHashRow } from '../../storage/machine/rows.ts';
 import { StateHash } from '../../storage/machine/state-hash.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
@@ -28,8 +31,8 @@ export interface ReplayOptions {
    * that the chunk continues the history so far; the envelope protects the rest.
    */
   readonly hashesAll?: boolean;
-  /** Limits the values that the machine keeps in memory. By default it keeps all. */
-  readonly cacheBytes?: number;
+  /** The process's limit. With one, the machine caches few values, and an index that does not fit is an error. */
+  readonly memoryLimitBytes?: number | undefined;
   /** Called with the stored size of each piece that was processed. */
   readonly onBytes?: ((sizeBytes: number) => void) | undefined;
   /** Called with the size of each chunk before it is used. An error ends the replay. */
@@ -58,6 +61,7 @@ export class Replay {
   /** The segments that could not be used. */
   readonly damage: ArchiveError[] = [];
   readonly #options: ReplayOptions;
+  readonly #plan: MemoryPlan;
   readonly #hash = new StateHash();
   /** The machine at `mark`, if one was built and no rows were added without it. */
   #machine: Machine | undefined;
@@ -69,7 +73,12 @@ export class Replay {
     this.mark = mark;
     this.state = state;
     this.#options = options;
+    this.#plan = planMemory(options.memoryLimitBytes);
     this.#hash.restore(decodeStateHashRow(state.meta(META.stateHash) ?? EMPTY_BYTES));
+  }
+
+  get backend(): Backend {
+    return this.#options.backend;
   }
 
   /** Loads a base. Errors: ArchiveError, DiskError. */
@@ -124,8 +133,8 @@ export class Replay {
     this.#recordPosition();
     const invalid = (why: string): ArchiveError =>
       new ArchiveError('DIVERGED', `the rows at ${pointText(this.mark)}, in ${this.#name}, are invalid: ${why}`);
-    const machine = await this.state.machine(this.#options.cacheBytes).catch((error: unknown) => {
-      throw error instanceof StoreError ? invalid(error.message) : error;
+    const machine = await this.state.machine(this.#plan).catch((error: unknown) => {
+      throw error instanceof StoreError && error.code !== 'INTERNAL' ? invalid(error.message) : error;
     });
     const built = markOf(machine, 0);
     if (!isSameState(this.mark, built) || (this.mark.keys ?? built.keys) !== built.keys)
@@ -185,7 +194,8 @@ export class Replay {
   /** Runs a command, and returns its writes. */
   async #execute(name: string, entry: Entry, next: Mark): Promise<EntryWrites> {
     const machine = this.#machine ?? (await this.machine());
-    await applyAlone(machine, entry, (revisions) => this.#values(revisions));
+    await applyAlone(machine, entry, (revisions) => this.values(revisions));
+    assertIndexFits(this.#plan, indexBytesOf(machine.memory()));
     if (!isSameState(next, markOf(machine, 0))) throw this.#diverged(name, RECORDED);
     const writes = machine.lastWrites();
     if (entry.index % ARCHIVE_LIMITS.batchRows === 0) machine.takeWrites(); // frees the rows that it collected
@@ -209,8 +219,8 @@ export class Replay {
     return new ArchiveError('DIVERGED', `replaying ${name} after ${pointText(this.mark)} does not give ${expected}`);
   }
 
-  /** Returns the values that a command reads. A replay deletes no rows, so they all exist. */
-  async #values(needs: readonly RevisionPair[]): Promise<readonly Uint8Array[]> {
+  /** Returns the values that the machine lacks. A replay deletes no rows, so they all exist. Errors: ArchiveError DIVERGED. */
+  async values(needs: readonly RevisionPair[]): Promise<readonly Uint8Array[]> {
     await this.state.flush();
     const keys = needs.map(({ main, sub }) => encodeRevisionKey(main, sub, false));
     return (await this.#options.backend.getMany('revision', keys)).map((value) => {

@@ -9,7 +9,6 @@ import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { type Archive, ORIGIN_ROW } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
 import type { Base, Point, Segment } from '../format/names.ts';
-import { ARCHIVE_LIMITS } from '../limits.ts';
 import { REPAIR_ADVICE } from '../split.ts';
 import { latestText, type Plan, planRestore, type Target } from './plan.ts';
 import { Replay, type ReplayOptions, type Stop } from './replay.ts';
@@ -68,7 +67,7 @@ export async function fromAnyBase<T>(
   throw new ArchiveError('DAMAGED', `${failures.join('; ')}; no earlier base leads to this point`);
 }
 
-export interface RestoreOptions {
+export interface RestoreOptions extends Pick<ReplayOptions, 'memoryLimitBytes' | 'onChunk'> {
   readonly archive: Archive;
   /** The backend of a new member, or an empty one. */
   readonly backend: Backend;
@@ -112,7 +111,7 @@ export function restoreToken(
  */
 export async function restoreInto(plan: Plan, base: Base, options: RestoreOptions): Promise<Restored> {
   const { backend, raiseTo, dropAuth } = options;
-  const replay = await replayTo(plan, base, { ...options, cacheBytes: ARCHIVE_LIMITS.replayCacheBytes });
+  const replay = await replayTo(plan, base, options);
   const keys = replay.mark.keys ?? (await replay.machine()).size().keys;
   const last: BackendOp[] = replay.state.otherRows().filter(({ space, key }) => {
     if (space === 'meta') return compareBytes(key, META.compact) === 0;

@@ -1,6 +1,9 @@
+import type { MemoryPlan } from '../../io/memory-plan.ts';
+import { assertIndexFits } from '../../member/memory-shares.ts';
 import { forEachRow } from '../../member/start/restore-machine.ts';
 import type { Backend, BackendOp, Keyspace } from '../../storage/backend/backend.ts';
 import { type Machine, RESTORE_ORDER } from '../../storage/machine/machine.ts';
+import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
 import type { Row } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
@@ -56,14 +59,18 @@ export class RowState {
     await this.#writing;
   }
 
-  /** Builds the state machine, as a member does when it starts. Errors: StoreError CORRUPT, DiskError. */
-  async machine(cacheBytes = Number.POSITIVE_INFINITY): Promise<Machine> {
+  /** Builds the state machine, as a member does when it starts. Errors: StoreError CORRUPT, or from `assertIndexFits`; DiskError. */
+  async machine(plan: MemoryPlan): Promise<Machine> {
     await this.flush();
     const restore = beginRestore();
-    restore.limitCache(cacheBytes);
+    restore.limitCache(Math.floor(plan.limitBytes * ARCHIVE_LIMITS.replayCacheShare));
+    const visit = (key: Uint8Array, value: Uint8Array): void => {
+      restore.row('revision', key, value);
+      assertIndexFits(plan, indexBytesOf(restore.memory()));
+    };
     const others = this.otherRows();
     for (const space of RESTORE_ORDER) {
-      if (space === 'revision') await forEachRow(this.#backend, space, (key, value) => restore.row(space, key, value));
+      if (space === 'revision') await forEachRow(this.#backend, space, visit);
       for (const row of others) if (row.space === space) restore.row(space, row.key, row.value);
     }
     return restore.finish();

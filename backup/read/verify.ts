@@ -1,6 +1,7 @@
 import { crc32 } from '../../base/crc32.ts';
-import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import type { Machine } from '../../storage/machine/machine.ts';
+import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
+import type { Backend, BackendStore } from '../../storage/backend/backend.ts';
+import { MemoryBackends } from '../../storage/backend/memory.ts';
 import type { Archive, Listing, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { type Chain, chainsOf, headOf } from '../chains.ts';
@@ -8,7 +9,10 @@ import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
 import { isSplit } from '../split.ts';
 import { listArchive, listedProblems } from './plan.ts';
 import { Replay } from './replay.ts';
-import { memoryBackend, type OnProgress } from './restore.ts';
+import type { OnProgress } from './restore.ts';
+
+/** The values that are in memory at a time. */
+const PAGE_KEYS = 32;
 
 export interface Verified {
   /** Empty if the archive is sound. Each problem names its object. */
@@ -20,11 +24,19 @@ export interface Verified {
   readonly agreedHashes: number;
 }
 
-interface VerifyOptions {
+export interface VerifyOptions {
   readonly timeline?: number | undefined;
   /** The result of `listArchive`, if the caller has it. */
   readonly listings?: readonly Listing[];
   readonly onProgress?: OnProgress | undefined;
+  /** Where the replayed stores go, for an archive that is too large for memory. It holds two at a time. */
+  readonly scratch?: Scratch;
+}
+
+interface Scratch {
+  readonly backends: BackendStore;
+  readonly directory: string;
+  readonly memoryLimitBytes: number;
 }
 
 /**
@@ -50,14 +62,14 @@ async function verifyListed(archive: Archive, all: readonly Listing[], options: 
   const objects = listings.flatMap(({ bases, segments }) => [...bases, ...segments]);
   const totalBytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   let doneBytes = 0;
-  const verifier = new Verifier(archive, (sizeBytes) => {
+  const verifier = new Verifier(archive, options.scratch, (sizeBytes) => {
     doneBytes += sizeBytes;
     options.onProgress?.(doneBytes, totalBytes);
   });
   // The last timeline sets the latest point, which a restore does not look for in a split one.
   for (const listing of listings.toSorted((a, b) => Number(isSplit(b.timeline)) - Number(isSplit(a.timeline)))) {
     for (const problem of listedProblems(listing, listings)) verifier.problems.add(problem);
-    await verifier.timeline(listing);
+    await verifier.timeline(listing).finally(() => verifier.discardAllBut(undefined));
   }
   const { latest, bases, entries, agreedHashes } = verifier;
   return { problems: [...verifier.problems], latest, bases, entries, agreedHashes };
@@ -71,9 +83,14 @@ class Verifier {
   agreedHashes = 0;
   readonly #archive: Archive;
   readonly #onBytes: (sizeBytes: number) => void;
+  readonly #scratch: Omit<Scratch, 'memoryLimitBytes'> & Partial<Scratch>;
+  /** The paths of the open backends. */
+  readonly #paths = new Map<Backend, string>();
+  #opened = 0;
 
-  constructor(archive: Archive, onBytes: (sizeBytes: number) => void) {
+  constructor(archive: Archive, scratch: Scratch | undefined, onBytes: (sizeBytes: number) => void) {
     this.#archive = archive;
+    this.#scratch = scratch ?? { backends: new MemoryBackends({ isVolatile: true }), directory: 'archive' };
     this.#onBytes = onBytes;
   }
 
@@ -92,12 +109,23 @@ class Verifier {
     for (const { name } of rest) if (!read.has(name)) await this.#noting(this.#archive.check(timeline, name));
   }
 
-  /** Replays from each base to the next, so that memory use is bounded by one base and its log. */
+  /** Deletes the stores of all other replays. */
+  async discardAllBut(kept: Replay | undefined): Promise<void> {
+    for (const [backend, path] of this.#paths) {
+      if (backend === kept?.backend) continue;
+      this.#paths.delete(backend);
+      await backend.close();
+      await this.#scratch.backends.remove(path);
+    }
+  }
+
+  /** Replays from each base to the next, so that it holds at most two bases and one log. */
   async #chain({ timeline, segments }: Listing, { bases, end }: Chain, read: Set<string>): Promise<void> {
     let replay: Replay | undefined;
     for (const [i, base] of bases.entries()) {
       const loaded = await this.#noting(this.#load(timeline, base, replay));
       const current = loaded ?? replay;
+      await this.discardAllBut(current);
       if (current === undefined) continue;
       const last = bases[i + 1]?.index ?? end.index;
       const own = segments.filter(({ first, index }) => index > current.mark.index && first <= last);
@@ -118,11 +146,15 @@ class Verifier {
   /** Loads a base as a member would, and compares it with the result of the replay that led to it. */
   async #load(timeline: Timeline, base: Base, replayed: Replay | undefined): Promise<Replay> {
     const options = { archive: this.#archive, timeline, onBytes: this.#onBytes, hashesAll: true };
-    const loaded = await Replay.from(base, { ...options, backend: await memoryBackend() });
-    const content = contentOf(await loaded.machine());
+    const { backends, directory, memoryLimitBytes } = this.#scratch;
+    const path = `${directory}/${++this.#opened}`;
+    const backend = await backends.open(path, 'revisionsApart');
+    this.#paths.set(backend, path);
+    const loaded = await Replay.from(base, { ...options, backend, memoryLimitBytes });
+    const content = await contentOf(loaded);
     this.bases++;
-    const before = replayed?.mark.index === base.index ? await this.#noting(replayed.machine()) : undefined;
-    if (before !== undefined && contentOf(before) !== content)
+    const before = replayed?.mark.index === base.index ? await this.#noting(contentOf(replayed)) : undefined;
+    if (before !== undefined && before !== content)
       this.problems.add(`${base.name} differs from the state that the previous base and the log produce`);
     return loaded;
   }
@@ -140,9 +172,18 @@ class Verifier {
 }
 
 /** Returns a digest of the state that does not depend on how far a compaction has proceeded. */
-function contentOf(machine: Machine): string {
-  const all = machine.range({ ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0' });
-  const keys = all.type === 'ready' ? all.kvs.reduce((checksum, kv) => crc32(kv, checksum), 0) : all.type;
+async function contentOf(replay: Replay): Promise<string> {
+  const machine = await replay.machine();
+  let keys = 0;
+  for (let key = '\0'; ; ) {
+    let page = machine.range({ ...EMPTY_RANGE_REQUEST, key, rangeEnd: '\0', limit: PAGE_KEYS });
+    while (page.type === 'fetch') page = page.finish(await replay.values(page.revisions));
+    if (page.type === 'error') throw page.error;
+    keys = page.kvs.reduce((checksum, kv) => crc32(kv, checksum), keys);
+    const last = page.kvs.at(-1);
+    if (last === undefined) break;
+    key = `${decodeKeyValue(last).key}\0`;
+  }
   const { revision, compactRevision, stateHash, auth } = machine;
   const leases = machine.leaseIds().map(String).sort();
   return JSON.stringify([revision, compactRevision, stateHash.value, keys, leases, auth.revision, auth.enabled]);

@@ -331,10 +331,6 @@ export class SimDisk implements Disk {
     return {
       read: (offset, sizeBytes) => act('read', () => this.#read(path, inode.read(offset, sizeBytes))),
       readInto: (offset, into) => act('read', () => readInto(offset, into)),
-      readIntoNow: (offset, into) => {
-        assertOpen();
-        return readInto(offset, into);
-      },
       write: async (offset, parts, options) => {
         const copy = Buffer.concat(parts);
         await act('write', () => {

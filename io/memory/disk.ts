@@ -111,7 +111,6 @@ function openFile(path: string, content: Content): DiskFile {
   return {
     read: async (offset, sizeBytes) => readContent(opened(), offset, sizeBytes),
     readInto: async (offset, into) => readInto(offset, into),
-    readIntoNow: readInto,
     async write(offset, parts) {
       let at = offset;
       for (const part of parts) {

@@ -1,4 +1,4 @@
-import { close, fdatasync, fstat, ftruncate, open, read, readSync, write, writev } from 'node:fs';
+import { close, fdatasync, fstat, ftruncate, open, read, write, writev } from 'node:fs';
 import { DiskError, type DiskFile, type WriteOptions } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import { toDiskError } from './disk-error.ts';
@@ -42,21 +42,6 @@ export class NodeFile implements DiskFile {
       filled += got;
     }
     return filled;
-  }
-
-  readIntoNow(offset: number, into: Uint8Array): number {
-    if (this.#closed) throw this.#closedError();
-    try {
-      let filled = 0;
-      while (filled < into.length) {
-        const got = readSync(this.#descriptor, into, filled, into.length - filled, offset + filled);
-        if (got === 0) break;
-        filled += got;
-      }
-      return filled;
-    } catch (error) {
-      throw toDiskError(error as NodeJS.ErrnoException, this.#path);
-    }
   }
 
   /**

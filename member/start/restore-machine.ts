@@ -70,7 +70,7 @@ export async function restoreMachine(
         bytes += value.length;
       }
       rows += piece.length;
-      assertIndexFits(plan, restore.memory());
+      assertIndexFits(plan, indexBytesOf(restore.memory()));
       limitCache();
       onBytes?.(bytes - before);
     }

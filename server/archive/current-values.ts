@@ -1,4 +1,7 @@
 import type { KeyRange } from '../../apiserver/past/span.ts';
+import { planMemory } from '../../io/memory-plan.ts';
+import { memoryLimitBytes } from '../../io/node/memory.ts';
+import { assertIndexFits } from '../../member/memory-shares.ts';
 import { forEachRow } from '../../member/start/restore-machine.ts';
 import { decodeKeyValue, type KeyValue } from '../../proto/gen/etcd.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
@@ -7,6 +10,8 @@ import { keysIn } from './sorted-keys.ts';
 
 /** The number of values that are in memory at a time. */
 const BATCH_VALUES = 32;
+/** The memory of a key besides its name. Both count twice, because the heap may use only half of the memory. */
+const KEY_BYTES = 120;
 
 /** The keys of a backend as of its newest revision. */
 export interface BackendValues {
@@ -20,10 +25,11 @@ export interface BackendValues {
   range(range: KeyRange): AsyncIterable<KeyValue>;
 }
 
-/** Finds the current row of each key. Keys are kept in memory, values are not. Errors: DiskError. */
+/** Finds the current row of each key. Keys are kept in memory, values are not. Errors: DiskError; those of `assertIndexFits`. */
 export async function indexValues(backend: Backend): Promise<BackendValues> {
   const rows = new Map<string, string>();
-  let [revision, storeRevision] = [0, 0];
+  const plan = planMemory(memoryLimitBytes());
+  let [revision, storeRevision, bytes] = [0, 0, 0];
   await forEachRow(backend, 'revision', (row, value) => {
     const { main = 0, tombstone } = decodeRevisionKey(row) ?? {};
     storeRevision = main;
@@ -31,8 +37,11 @@ export async function indexValues(backend: Backend): Promise<BackendValues> {
     if (value.length === 0) return;
     revision = main;
     const { key } = decodeKeyValue(value);
-    rows.delete(key);
-    if (tombstone === false) rows.set(key, Buffer.from(row).toString('latin1'));
+    if (rows.delete(key)) bytes -= KEY_BYTES + key.length;
+    if (tombstone !== false) return;
+    rows.set(key, Buffer.from(row).toString('latin1'));
+    bytes += KEY_BYTES + key.length;
+    assertIndexFits(plan, 2 * bytes);
   });
   const read = async (batch: readonly Uint8Array[]): Promise<readonly KeyValue[]> =>
     (await backend.getMany('revision', batch)).flatMap((value) => (value === undefined ? [] : [decodeKeyValue(value)]));

@@ -10,6 +10,7 @@ import { bytesToRead, fromAnyBase, type OnProgress, raisedRevision, restoreInto 
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { restoreSettings } from '../../config/snapshot-options.ts';
+import { memoryLimitBytes } from '../../io/node/memory.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
@@ -91,7 +92,7 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
     const load = async (backend: Backend) => {
       // Nobody connects to this store, and its users would keep out the API server of --keep.
       const how = { archive, backend, raiseTo, dropAuth: true, hashesAll: true, onProgress: options.onProgress };
-      const restored = await restoreInto(plan, base, how);
+      const restored = await restoreInto(plan, base, { ...how, memoryLimitBytes: memoryLimitBytes() });
       const values = await indexValues(backend);
       const evidence = evidenceIn(await readRecords(values.under));
       const { revision } = restored.point;

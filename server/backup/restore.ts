@@ -16,6 +16,7 @@ import type { CertDirectory } from '../../config/backup-options.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { memoryLimitBytes } from '../../io/node/memory.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
@@ -75,6 +76,7 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
         backend,
         raiseTo,
         dropAuth: member.dropAuth,
+        memoryLimitBytes: memoryLimitBytes(),
         onProgress: progressOf('Restoring', host),
       };
       const restored = await restoreInto(plan, base, options);

@@ -84,7 +84,8 @@ async function planRestoring(
           token,
           neededBytes: base.sizeBytes,
           load: async (backend) => {
-            const restored = await restoreInto(plan, base, { ...options, archive: from, backend });
+            const { memoryLimitBytes } = io;
+            const restored = await restoreInto(plan, base, { ...options, archive: from, backend, memoryLimitBytes });
             const row = { op: 'put', space: 'meta', key: RESTORED_TO_ROW, value: utf8Bytes(restoredTo) } as const;
             await backend.write([row], { sync: true });
             return restored;

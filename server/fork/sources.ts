@@ -9,16 +9,19 @@ import {
 import { type Files, newestFiles } from '../../backup/files.ts';
 import { planRestore } from '../../backup/read/plan.ts';
 import { fromAnyBase, memoryBackend, restoreInto } from '../../backup/read/restore.ts';
+import { sizeText } from '../../base/size-text.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
 import { BACKUP_VERIFY_FLAGS } from '../../config/backup-flags.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { FORK_SOURCE_FLAGS } from '../../config/fork-flags.ts';
-import { UsageError } from '../../config/usage-error.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
+import { planMemory } from '../../io/memory-plan.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { memoryLimitBytes } from '../../io/node/memory.ts';
 import { type KubeContext, KubeconfigError, loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
@@ -94,12 +97,33 @@ function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
     const files = await newestFiles(archive, plan.listing.timeline);
     const values = await fromAnyBase(plan, async (base) => {
       const backend = await memoryBackend();
-      await restoreInto(plan, base, { archive, backend, raiseTo: undefined, dropAuth: true });
+      await restoreInto(plan, base, {
+        archive,
+        backend,
+        raiseTo: undefined,
+        dropAuth: true,
+        onChunk: memoryMeter(),
+        memoryLimitBytes: memoryLimitBytes(),
+      });
       return indexValues(backend);
     });
     builder.gaps.push(...plan.warnings);
     await readStore(values, builder, { flags, files });
   });
+}
+
+/** Returns a function that counts bytes, and throws before they exhaust the process's memory. */
+function memoryMeter(): (bytes: number) => void {
+  const { limitBytes, stateBytes } = planMemory(memoryLimitBytes());
+  let usedBytes = 0;
+  return (bytes) => {
+    usedBytes += bytes;
+    if (usedBytes <= stateBytes) return;
+    throw new ExitError(
+      EXIT.failure,
+      `a fork reads the archived store into memory, and it needs more than the ${sizeText(stateBytes)} that the memory limit of ${sizeText(limitBytes)} leaves for it. Raise the limit, or fork the running cluster`,
+    );
+  };
 }
 
 /** Adds the objects of a store. The keys outside their prefix, which include those of masters, are not copied. */

@@ -5,6 +5,7 @@ import { planRestore } from '../../backup/read/plan.ts';
 import { fromAnyBase, memoryBackend, restoreInto, stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { restoreMachine } from '../../member/start/restore-machine.ts';
+import { MemoryBackends } from '../../storage/backend/memory.ts';
 import { archiveOn, fixtureKeys, fixtureStore, keysOf } from './kit.ts';
 
 const STATES = ['', 'a=1', 'a=1 b=1', 'a=1 b=1 leased=x', 'a=2 leased=x', 'a=2 c=3 leased=x', 'a=4 c=3 leased=x'];
@@ -39,6 +40,14 @@ for (const kind of [1, 2, 3].flatMap((format) => [`format-${format}-plain`, `for
     assert.deepEqual([machine.revision, machine.compactRevision, machine.applied], [1000, 1000, 0]);
     assert.deepEqual([machine.leaseIds().length, machine.members().length], [1, 0]);
     assert.deepEqual(machine.auth.user('alice')?.roles, ['reader']);
+  });
+
+  test(`${kind}: verify gives the same result without cached values, or names the limit if the index does not fit`, async () => {
+    const archive = archiveOn(fixtureStore(kind), keys);
+    const verify = (memoryLimitBytes: number) =>
+      verifyArchive(archive, { scratch: { backends: new MemoryBackends(), directory: 'scratch', memoryLimitBytes } });
+    assert.deepEqual(await verify(6000), await verifyArchive(archive));
+    await assert.rejects(verify(300), /the index of .* the memory limit of 300 B.* The data is unchanged/);
   });
 
   test(`${kind}: a time gives the last state before it, and a point outside names the range`, async () => {

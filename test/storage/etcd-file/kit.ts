@@ -45,7 +45,6 @@ export function memoryFile(bytes: Buffer): DiskFile {
   return {
     read: async (offset, sizeBytes) => Buffer.from(bytes.subarray(offset, offset + sizeBytes)),
     readInto: async (offset, into) => bytes.copy(into, 0, offset),
-    readIntoNow: (offset, into) => bytes.copy(into, 0, offset),
     size: async () => bytes.length,
     close: async () => undefined,
     write: refuse,
