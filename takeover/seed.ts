@@ -2,8 +2,9 @@ import { StoreError } from '../base/store-error.ts';
 import type { Logger } from '../io/interfaces.ts';
 import type { MemberConfig } from '../member/config.ts';
 import type { MemberIo } from '../member/member-io.ts';
+import { classifyDirectory } from '../member/start/classify-directory.ts';
 import { randomId } from '../member/start/founding-record.ts';
-import { isRestorable, loadEtcdRows, restoreRows } from '../member/start/restore-etcd-file.ts';
+import { loadEtcdRows, restoreRows } from '../member/start/restore-etcd-file.ts';
 import { TakeoverPhase } from '../proto/gen/command.ts';
 import { takeoverRow } from '../storage/machine/rows.ts';
 import { type Etcd, findObstacles, reachMember } from './etcd.ts';
@@ -20,7 +21,7 @@ export async function seedFounder(
   { etcd, logger }: { readonly etcd: Etcd; readonly logger: Logger },
 ): Promise<void> {
   const { dataDir } = config;
-  if (config.initialClusterState !== 'new' || !(await isRestorable(io.disk, dataDir))) return;
+  if (config.initialClusterState !== 'new' || (await classifyDirectory(io.disk, config)).kind !== 'empty') return;
   const [obstacle] = await findObstacles(etcd);
   if (obstacle !== undefined) throw new StoreError('INTERNAL', `cannot take over: ${obstacle}`);
   const kv = await reachMember(etcd);

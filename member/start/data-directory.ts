@@ -2,58 +2,11 @@ import { join } from 'node:path';
 import { StoreError } from '../../base/store-error.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../config.ts';
+import { classifyDirectory, type DataDirectory } from './classify-directory.ts';
 import { finishSettingAside } from './rejoin.ts';
 import { finishRestore, RESTORING } from './restored-directory.ts';
 
 type Places = Pick<MemberConfig, 'dataDir' | 'walDir'>;
-
-/** The names that a member creates in its data directory. An interrupted start may have left any one of them alone. */
-const OWN =
-  /^(FORMAT|FOUNDING|WAL_DIR|REJOIN|REMOVED|DISPLACED|SECEDED|ASIDE|backend|wal|snapshots|checkpoint|fixtures|restoring|restored|damaged-\d+)(\..*)?$/;
-/** Names created by file systems, mounts and locks. A directory with only these counts as empty. */
-const IGNORED = /^(\..*|lost\+found|LOCK(\..*)?)$/;
-/** Files of a store, such as a log or a snapshot. Beside them, a new store would look as if it had lost their data. */
-const OF_A_STORE = /^(db|CURRENT)$|\.(db|wal|snap|sst)(\.|$)/;
-
-/** Reports whether a name is ignored when deciding if a directory is empty. */
-export function isIgnoredName(name: string): boolean {
-  return IGNORED.test(name);
-}
-
-/** Lists a directory without the files that belong to no store, such as those of a start script. Errors: DiskError. */
-export async function listPossibleData(disk: Disk, dataDir: string): Promise<readonly string[]> {
-  const names: string[] = [];
-  for (const name of await disk.list(dataDir)) {
-    if (isIgnoredName(name)) continue;
-    if (OWN.test(name) || OF_A_STORE.test(name) || !(await isFile(disk, join(dataDir, name)))) names.push(name);
-  }
-  return names;
-}
-
-const isFile = (disk: Disk, path: string): Promise<boolean> =>
-  disk.list(path).then(
-    () => false,
-    (error: unknown) => error instanceof DiskError && error.code === 'NOT_DIRECTORY',
-  );
-
-/** The kind of a directory, determined from the names in it. */
-export type DirectoryKind = 'empty' | 'member' | 'etcd' | 'strange';
-
-/**
- * Classifies a prospective data directory without changing it. A missing directory is `empty`.
- * Errors: DiskError, with NOT_DIRECTORY if it is a file.
- */
-export async function kindOfDirectory(disk: Disk, dataDir: string): Promise<DirectoryKind> {
-  if (!(await disk.exists(dataDir))) return 'empty';
-  const names = await listPossibleData(disk, dataDir);
-  if (names.some((name) => OWN.test(name) && name !== 'fixtures')) return 'member';
-  if (names.includes('member') && (await isEtcds(disk, dataDir))) return 'etcd';
-  return names.every((name) => name === 'fixtures') ? 'empty' : 'strange';
-}
-
-async function isEtcds(disk: Disk, dataDir: string): Promise<boolean> {
-  return (await disk.exists(join(dataDir, 'member', 'wal'))) || (await disk.exists(join(dataDir, 'member', 'snap')));
-}
 
 /**
  * Creates the data directory if necessary. Errors: INTERNAL, with nothing changed, if it holds something else;
@@ -62,9 +15,9 @@ async function isEtcds(disk: Disk, dataDir: string): Promise<boolean> {
 export async function prepareDirectory(disk: Disk, config: MemberConfig): Promise<void> {
   const { dataDir } = config;
   try {
-    const kind = await kindOfDirectory(disk, dataDir);
-    if (kind === 'etcd') throw new StoreError('INTERNAL', wayFromEtcd(config));
-    if (kind === 'strange') throw await strange(disk, dataDir);
+    const found = await classifyDirectory(disk, config);
+    if (found.kind === 'etcd') throw new StoreError('INTERNAL', wayFromEtcd(config));
+    if (found.kind === 'strange') throw new StoreError('INTERNAL', describeStrange(dataDir, found));
     await disk.makeDirectory(dataDir);
   } catch (error) {
     throw error instanceof DiskError ? unusable(dataDir, error) : error;
@@ -118,13 +71,12 @@ async function assertRestored(disk: Disk, dataDir: string): Promise<void> {
   );
 }
 
-async function strange(disk: Disk, dataDir: string): Promise<StoreError> {
-  const names = await listPossibleData(disk, dataDir);
-  const more = names.length > 3 ? ` and ${names.length - 3} more` : '';
-  return new StoreError(
-    'INTERNAL',
-    `${dataDir} is not a Keelson data directory and is not empty (it has ${names.slice(0, 3).join(', ')}${more}): choose an empty directory or a new one. Nothing was changed`,
-  );
+/** Explains why a `strange` directory cannot be used. */
+export function describeStrange(dataDir: string, { obstacles, hasEtcd, isUsed }: DataDirectory): string {
+  if (hasEtcd || isUsed)
+    return `${dataDir} has the data of ${hasEtcd ? 'etcd' : 'a member'}, but cannot be used with ${obstacles.join(', ')}: move that out of the directory. Nothing was changed`;
+  const more = obstacles.length > 3 ? ` and ${obstacles.length - 3} more` : '';
+  return `${dataDir} is not a Keelson data directory and is not empty (it has ${obstacles.slice(0, 3).join(', ')}${more}): choose an empty directory or a new one. Nothing was changed`;
 }
 
 function wayFromEtcd({ name, dataDir, initialCluster, advertisePeerUrls }: MemberConfig): string {

@@ -83,12 +83,6 @@ export async function keepFounding(disk: Disk, dataDir: string, record: Founding
   await disk.writeFileAtomically(pathOf(dataDir), utf8Bytes(`${lines.join('\n')}\n`));
 }
 
-/** Durably removes the record. */
-export async function dropFounding(disk: Disk, dataDir: string): Promise<void> {
-  await disk.removeTree(pathOf(dataDir));
-  await disk.syncDirectory(dataDir);
-}
-
 /** Converts a record to its wire form. */
 export function foundingToWire(record: FoundingRecord, wallMs: number): PeerFounding {
   const { directory, incarnation } = record;

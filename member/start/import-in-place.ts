@@ -7,17 +7,11 @@ import { type Imported, importRows } from '../../storage/etcd-file/import.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
 import { appliedIndexOf, databaseOf, ETCD_FOLDER, inspectEtcdDirectory } from './import-etcd-directory.ts';
-import { isRestorable, loadEtcdRows, restoreRows } from './restore-etcd-file.ts';
+import { loadEtcdRows, restoreRows } from './restore-etcd-file.ts';
 
 const UNCHANGED = { bumpRevision: 0, dropAuth: false };
 /** The file with etcd's applied index at the import. Its leading dot keeps it from counting as a member's data. */
 const IMPORTED_INDEX = '.etcd-imported';
-
-/** Reports whether a member's data directory has etcd's data with its log, and none of Keelson's. Errors: DiskError. */
-export async function hasOnlyEtcdData({ dataDir, walDir }: MemberConfig, { disk }: MemberIo): Promise<boolean> {
-  if (walDir !== undefined || !(await disk.exists(join(dataDir, ETCD_FOLDER, 'wal')))) return false;
-  return isRestorable(disk, dataDir, ETCD_FOLDER);
-}
 
 /**
  * Founds a member beside the data of a stopped etcd, which stays unchanged. Returns undefined if other members of etcd
@@ -37,7 +31,7 @@ export async function importInPlace(config: MemberConfig, io: MemberIo): Promise
     return await restoreRows(config, io, {
       token: `${config.initialClusterToken}/${await digestOfRows(reader)}`,
       neededBytes: sizeBytes,
-      beside: ETCD_FOLDER,
+      into: 'etcd',
       load: (backend) => loadEtcdRows(reader, backend, UNCHANGED),
       confirm: async () => {
         await confirm();

@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
+import { sequenceOf } from '../../storage/wal/prologue.ts';
+import { isOfMember, listIfFolder, movePaths, removeDirectory, scanDirectory } from './own-files.ts';
 
 /**
  * The file with the hexadecimal member id under which a directory must join its cluster. It applies until a log exists.
@@ -14,19 +16,10 @@ const REJOIN = 'REJOIN';
  */
 const ASIDE = 'ASIDE';
 
-/** The names that are moved aside. The log is last, because without it a member would not know that it had one. */
-const MOVED = [
-  'checkpoint',
-  'snapshots',
-  'backend',
-  'REMOVED',
-  'DISPLACED',
-  'WAL_DIR',
-  'REJOIN',
-  'FOUNDING',
-  'FORMAT',
-  'wal',
-] as const;
+interface Places {
+  readonly dataDir: string;
+  readonly walDir?: string | undefined;
+}
 
 /** Reports whether a name is that of a directory with data that was set aside. */
 export const isAsideName = (name: string): boolean => /^damaged-\d+$/.test(name);
@@ -46,7 +39,7 @@ export async function rejoinId(disk: Disk, dataDir: string): Promise<bigint | un
  */
 export async function setDirectoryAside(
   disk: Disk,
-  { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string | undefined },
+  { dataDir, walDir }: Places,
   id: bigint,
 ): Promise<string | undefined> {
   const finished = await finishSettingAside(disk, dataDir);
@@ -68,28 +61,31 @@ export async function finishSettingAside(disk: Disk, dataDir: string): Promise<s
   const [id = '', name = '', walDir = ''] = utf8Text(await disk.readFile(note)).split('\n');
   idIn(note, id);
   if (!isAsideName(name)) throw new StoreError('CORRUPT', `${note} should name a directory`);
-  if (walDir !== '') {
-    const segments = (await disk.list(walDir)).filter((each) => each.endsWith('.wal'));
-    await moveAll(disk, walDir, { names: segments, to: name });
-  }
-  await moveAll(disk, dataDir, { names: MOVED, to: name });
+  if (walDir !== '') await movePaths(disk, await listSegments(disk, walDir), { from: walDir, to: join(walDir, name) });
+  const own = (await scanDirectory(disk, dataDir)).filter(isOfMember).flatMap((entry) => entry.own);
+  await movePaths(disk, own, { from: dataDir, to: join(dataDir, name) });
   await disk.writeFileAtomically(join(dataDir, REJOIN), utf8Bytes(`${id}\n`));
   await disk.remove(note);
   await disk.syncDirectory(dataDir);
   return join(dataDir, name);
 }
 
-async function moveAll(
-  disk: Disk,
-  dir: string,
-  { names, to }: { readonly names: readonly string[]; readonly to: string },
-): Promise<void> {
-  const aside = join(dir, to);
-  await disk.makeDirectory(aside);
-  for (const name of names)
-    if (await disk.exists(join(dir, name))) await disk.rename(join(dir, name), join(aside, name));
-  await disk.syncDirectory(aside);
-  await disk.syncDirectory(dir);
+/** Deletes the data that was set aside under a name, but no other file in its directories. Errors: DiskError. */
+export async function removeAside(disk: Disk, { dataDir, walDir }: Places, name: string): Promise<void> {
+  const log = walDir === undefined ? undefined : join(walDir, name);
+  if (log !== undefined) await removeSegments(disk, log);
+  for (const dir of new Set([log, join(dataDir, name)])) if (dir !== undefined) await removeDirectory(disk, dir);
+}
+
+/** Durably deletes the segments of a log, if there are any. Errors: DiskError. */
+export async function removeSegments(disk: Disk, dir: string): Promise<void> {
+  const segments = await listSegments(disk, dir);
+  for (const name of segments) await disk.remove(join(dir, name));
+  if (segments.length > 0) await disk.syncDirectory(dir);
+}
+
+async function listSegments(disk: Disk, dir: string): Promise<readonly string[]> {
+  return ((await listIfFolder(disk, dir)) ?? []).filter((name) => sequenceOf(name) !== undefined);
 }
 
 function freeName(taken: readonly string[]): string {

@@ -1,9 +1,10 @@
+import { basename } from 'node:path';
 import { walExists } from '../../storage/wal/open.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
 import { NOT_FOUNDED, readFounding } from './founding-record.ts';
 import { addedMember } from './join.ts';
-import { setDirectoryAside } from './rejoin.ts';
+import { removeAside, setDirectoryAside } from './rejoin.ts';
 import { walPath } from './wal-place.ts';
 
 /**
@@ -20,5 +21,5 @@ export async function clearReplacedFounder(config: MemberConfig, io: MemberIo): 
   const added = await addedMember(config, io);
   if (added === undefined) return;
   const aside = await setDirectoryAside(io.disk, { dataDir, walDir }, added);
-  if (aside !== undefined) await io.disk.removeTree(aside);
+  if (aside !== undefined) await removeAside(io.disk, config, basename(aside));
 }

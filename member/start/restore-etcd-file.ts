@@ -8,9 +8,10 @@ import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
 import { beginLineage } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
-import { listPossibleData, lockDirectories } from './data-directory.ts';
+import { classifyDirectory, type DirectoryKind } from './classify-directory.ts';
+import { lockDirectories } from './data-directory.ts';
 import { keepFounding, NO_RECORD } from './founding-record.ts';
-import { RESTORING, restoreInside } from './restored-directory.ts';
+import { restoreInside } from './restored-directory.ts';
 import { openMember } from './startup.ts';
 
 export interface RestoreOptions extends ImportOptions {
@@ -59,8 +60,8 @@ export interface RestoredRows<T> {
   /** Replaces the cluster token. It must identify the rows, because it stands in for the founding protocol. */
   readonly token: string;
   readonly neededBytes: number;
-  /** A name that the directory may already have. */
-  readonly beside?: string;
+  /** What the directory must have. Default: `empty`. */
+  readonly into?: Extract<DirectoryKind, 'empty' | 'etcd'>;
   /** Adds the rows to the new member's backend and syncs it. */
   readonly load: (backend: Backend) => Promise<T>;
   readonly confirm?: (() => Promise<void>) | undefined;
@@ -115,14 +116,14 @@ export async function loadEtcdRows(reader: BoltReader, backend: Backend, options
 async function takeEmpty(
   io: MemberIo,
   config: MemberConfig,
-  { neededBytes, beside }: RestoredRows<unknown>,
+  { neededBytes, into = 'empty' }: RestoredRows<unknown>,
 ): Promise<{ release(): Promise<void> }> {
   const { disk, freeDiskBytes } = io;
   const { dataDir } = config;
-  await assertEmpty(disk, dataDir, beside);
+  await assertKind(disk, dataDir, into);
   const lock = await lockDirectories(disk, { dataDir });
   try {
-    await assertEmpty(disk, dataDir, beside);
+    await assertKind(disk, dataDir, into);
     const freeBytes = (await freeDiskBytes?.(dataDir)) ?? Number.POSITIVE_INFINITY;
     if (freeBytes < neededBytes)
       throw new DiskError(
@@ -137,14 +138,8 @@ async function takeEmpty(
   }
 }
 
-/** Reports whether a directory has no data but generated certificates, an interrupted restore and `beside`. */
-export async function isRestorable(disk: Disk, dataDir: string, beside?: string): Promise<boolean> {
-  if (!(await disk.exists(dataDir))) return true;
-  return (await listPossibleData(disk, dataDir)).every((name) => [RESTORING, 'fixtures', beside].includes(name));
-}
-
-async function assertEmpty(disk: Disk, dataDir: string, beside: string | undefined): Promise<void> {
-  if (await isRestorable(disk, dataDir, beside)) return;
+async function assertKind(disk: Disk, dataDir: string, kind: DirectoryKind): Promise<void> {
+  if ((await classifyDirectory(disk, { dataDir })).kind === kind) return;
   throw new StoreError(
     'INTERNAL',
     `the data directory ${dataDir} is not empty: a restore needs an empty or new directory`,

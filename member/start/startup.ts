@@ -152,12 +152,9 @@ async function assertNoLostLog(config: MemberConfig, io: MemberIo): Promise<void
     const applied = row && readApplied(row);
     if (applied === undefined || applied.index <= 1) return;
     const log = walPath(config);
-    const advice = 'Put it back (is its file system mounted?), or rebuild this member from the others, under a new id.';
-    throw new WalError(
-      'CORRUPT',
-      `${log} has no log, and the database in ${dir} has applied ${applied.index} entries: the log is lost. Nothing was changed. ${advice}`,
-      { file: log },
-    );
+    const finding = `${log} has no log, and the database in ${dir} has applied ${applied.index} entries: the log is lost. Nothing was changed. Put it back (is its file system mounted?)`;
+    const advice = 'or rebuild this member from the others, under a new id.';
+    throw new WalError('CORRUPT', `${finding}, ${advice}`, { file: log, finding });
   } finally {
     await backends.close();
   }

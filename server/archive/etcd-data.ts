@@ -4,13 +4,15 @@ import { StoreError } from '../../base/store-error.ts';
 import { fileLockOwner } from '../../io/node/file-lock-owner.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import type { MemberIo } from '../../member/member-io.ts';
+import { classifyDirectory } from '../../member/start/classify-directory.ts';
 import { databaseOf, ETCD_FOLDER } from '../../member/start/import-etcd-directory.ts';
-import { assertEtcdUnchanged, hasOnlyEtcdData, importInPlace } from '../../member/start/import-in-place.ts';
+import { assertEtcdUnchanged, importInPlace } from '../../member/start/import-in-place.ts';
 import type { Logger } from '../process/log.ts';
 
 /** Imports the data that etcd has left in a member's directory, if that loses no write. Errors: those of the import. */
 export async function takeEtcdData(config: MemberConfig, io: MemberIo, logger: Logger): Promise<void> {
-  if (!(await hasOnlyEtcdData(config, io))) return assertEtcdUnchanged(config, io);
+  const hasLog = config.walDir === undefined && (await io.disk.exists(join(config.dataDir, ETCD_FOLDER, 'wal')));
+  if (!hasLog || (await classifyDirectory(io.disk, config)).kind !== 'etcd') return assertEtcdUnchanged(config, io);
   await assertEtcdStopped(config.dataDir);
   const imported = await importInPlace(config, io);
   if (imported === undefined) return;

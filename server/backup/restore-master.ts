@@ -6,6 +6,7 @@ import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { restoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { removeDirectory } from '../../member/start/own-files.ts';
 import { withArchive } from '../archive/open.ts';
 import { progressOf } from '../archive/progress.ts';
 import { readTextIfAny, writeText } from '../master/state/checked-files.ts';
@@ -94,7 +95,8 @@ async function discardRestore(machine: MasterMachine): Promise<void> {
     if (readRecord(machine) !== undefined) throw new UsageError(`--data-dir: another process has just used ${root}`);
     // No request matches this one, so the next restore finishes an interrupted removal.
     await writeText(restoreRequestOf(machine), '', disk);
-    for (const path of [machine.store, machine.pki]) await disk.removeTree(path);
+    await removeDirectory(disk, machine.store);
+    await disk.removeTree(machine.pki);
     await disk.syncDirectory(root);
     await disk.remove(restoreRequestOf(machine));
   } finally {

@@ -55,7 +55,7 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
     warn(`${message}; using earlier certificates and keys`),
   );
   const layout = layoutOf(files);
-  const { member, certDir, command, isMaster = false } = destinationOf(settings, layout, host);
+  const { member, certDir, command, isMaster = false } = await destinationOf(settings, layout, host);
   if (certDir !== undefined) checkCertificates(files, certDir, host.files);
   // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
   const checked = snapshotFile === undefined ? started(checkSource(archive, { ...settings, layout }, host)) : undefined;
@@ -168,11 +168,11 @@ interface Destination {
 }
 
 /** Places the store and the certificates where the kind of server that archived them expects them. */
-function destinationOf(
+async function destinationOf(
   settings: BackupRestoreSettings,
   layout: CertDirectory['layout'] | undefined,
   host: Host,
-): Destination {
+): Promise<Destination> {
   const { member, certDir, snapshotFile } = settings;
   const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
   if (settings.startsMaster === true && layout !== 'master') throw new UsageError(LACKS_KEYS);
@@ -190,7 +190,7 @@ function destinationOf(
   if (member.initialCluster.length > 1)
     throw new UsageError('--initial-cluster: restore one master, and let the others join it');
   const paths = pathsOf(member.dataDir, host.files);
-  assertNotForeign(paths);
+  await assertNotForeign(paths, host.disk);
   if (host.files.exists(paths.record))
     throw new UsageError(`--data-dir: ${paths.root} belongs to a master; a restore needs an empty or new directory`);
   const command = `server --init --data-dir ${paths.root}`;

@@ -1,14 +1,24 @@
 /** Reads and prepares the data directory of a declared member that does not run. The functions fail with DiskError. */
 
-import { basename, dirname, join } from 'node:path';
+import { basename } from 'node:path';
 import type { Disk } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import { lockDirectories } from '../../member/start/data-directory.ts';
-import { dropFounding, NOT_FOUNDED, readFounding } from '../../member/start/founding-record.ts';
+import type { MemberIo } from '../../member/member-io.ts';
+import { classifyDirectory } from '../../member/start/classify-directory.ts';
+import { lockDirectories, prepareDirectory } from '../../member/start/data-directory.ts';
+import { NOT_FOUNDED, readFounding } from '../../member/start/founding-record.ts';
 import { decodeMetadata, type MemberMetadata } from '../../member/start/metadata.ts';
-import { finishSettingAside, isAsideName, rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
+import { isOfMember, removeEntries, scanDirectory } from '../../member/start/own-files.ts';
+import {
+  finishSettingAside,
+  isAsideName,
+  removeAside,
+  removeSegments,
+  setDirectoryAside,
+} from '../../member/start/rejoin.ts';
 import { isMarkedRemoved } from '../../member/start/removed.ts';
 import { finishRestore, RESTORING } from '../../member/start/restored-directory.ts';
+import { countStoredRows } from '../../member/start/stored-rows.ts';
 import { settleWalPlace, walPath } from '../../member/start/wal-place.ts';
 import { openWal, walExists } from '../../storage/wal/open.ts';
 import type { Directory } from './decide.ts';
@@ -23,17 +33,13 @@ export function inspectDirectory(disk: Disk, config: MemberConfig): Promise<Dire
     await finishSettingAside(disk, dataDir);
     await settleWalPlace(disk, config);
     if (await isMarkedRemoved(disk, dataDir)) return { type: 'unusable', reason: REMOVED };
+    if ((await classifyDirectory(disk, config)).kind === 'member') return { type: 'member' };
+    await prepareDirectory(disk, config);
+    if (!(await walExists(disk, walPath(config)))) return { type: 'empty' };
     const record = await readFounding(disk, dataDir);
-    const hasLog = await walExists(disk, walPath(config));
-    if (record?.incarnation === NOT_FOUNDED && record.directory !== 0n) {
-      if (!hasLog) return { type: 'empty' };
-      return {
-        type: 'empty',
-        founder: { directory: record.directory, clusterId: (await readIdentity(disk, config)).clusterId },
-      };
-    }
-    const isUsed = hasLog || (await disk.exists(join(dataDir, 'backend')));
-    return isUsed || (await rejoinId(disk, dataDir)) !== undefined ? { type: 'member' } : { type: 'empty' };
+    if (record?.incarnation !== NOT_FOUNDED) return { type: 'member' };
+    const { clusterId } = await readIdentity(disk, config);
+    return { type: 'empty', founder: { directory: record.directory, clusterId } };
   });
 }
 
@@ -48,32 +54,40 @@ export async function readIdentity(disk: Disk, config: MemberConfig): Promise<Me
 export function clearEmptyDirectory(disk: Disk, config: MemberConfig): Promise<void> {
   const { dataDir } = config;
   return whileLocked(disk, config, async () => {
-    const log = walPath(config);
-    const segments = (await disk.exists(log)) ? await disk.list(log) : [];
-    for (const name of segments.filter((each) => each.endsWith('.wal'))) await disk.remove(join(log, name));
-    if (segments.length > 0) await disk.syncDirectory(log);
-    for (const name of [RESTORING, 'wal', 'checkpoint', 'snapshots', 'backend', 'WAL_DIR', 'FORMAT'])
-      await disk.removeTree(join(dataDir, name));
-    // Until the rest is gone, the record shows that the directory has promised nothing.
-    await disk.syncDirectory(dataDir);
-    await dropFounding(disk, dataDir);
+    await prepareDirectory(disk, config);
+    await removeSegments(disk, walPath(config));
+    // The record of the founding is last. Until then, it shows that the directory has promised nothing.
+    const entries = (await scanDirectory(disk, dataDir)).filter((each) => isOfMember(each) || each.name === RESTORING);
+    await removeEntries(disk, dataDir, entries);
   });
 }
 
 /**
- * Moves the data aside, and records the ID to join under. Only the latest data that was set aside is kept, so that
- * scaling cannot fill the volume. Returns its path, or undefined if there was no data.
+ * Moves the data aside, and records the ID to join under. So that scaling cannot fill the volume, data with keys
+ * replaces what was set aside before, and data without any is not added to that. Data that cannot be read replaces
+ * nothing, and stays. Returns the path of the data, or undefined if none was kept.
  */
-export function prepareToJoin(disk: Disk, config: MemberConfig, id: bigint): Promise<string | undefined> {
-  const { dataDir, walDir } = config;
+export function prepareToJoin(
+  io: Pick<MemberIo, 'disk' | 'backends'>,
+  config: MemberConfig,
+  id: bigint,
+): Promise<string | undefined> {
+  const { disk } = io;
+  const { dataDir } = config;
   return whileLocked(disk, config, async () => {
-    const aside = await setDirectoryAside(disk, { dataDir, walDir }, id);
+    const revisions = await countStoredRows(io, dataDir, { space: 'revision', limit: 1 });
+    const entries = await scanDirectory(disk, dataDir);
+    const earlier = entries.filter(({ name, own }) => isAsideName(name) && own.length > 0).map(({ name }) => name);
+    const hasBackend = entries.some(({ name, own }) => name === 'backend' && own.length > 0);
+    const hasFiles = hasBackend || (await walExists(disk, walPath(config)));
+    const aside = await setDirectoryAside(disk, config, id);
     if (aside === undefined) return undefined;
-    const hasData = await disk.exists(join(aside, 'backend'));
-    const isObsolete = (name: string): boolean => isAsideName(name) && (name === basename(aside)) !== hasData;
-    for (const parent of new Set([dirname(aside), walDir ?? dataDir]))
-      for (const name of (await disk.list(parent)).filter(isObsolete)) await disk.removeTree(join(parent, name));
-    return hasData ? aside : undefined;
+    if (!hasFiles || (revisions === 0 && earlier.length > 0)) {
+      await removeAside(disk, config, basename(aside));
+      return undefined;
+    }
+    if (revisions === 1) for (const name of earlier) await removeAside(disk, config, name);
+    return aside;
   });
 }
 

@@ -1,6 +1,7 @@
 import { createFailure } from '../../config/usage-error.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
-import { kindOfDirectory, lockDirectories } from '../../member/start/data-directory.ts';
+import { classifyDirectory } from '../../member/start/classify-directory.ts';
+import { lockDirectories } from '../../member/start/data-directory.ts';
 import { rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { CALL } from '../host/limits.ts';
@@ -102,7 +103,7 @@ async function lockStoppedMember({
       throw createFailure(
         `${dataDir} does not exist. If the disk of this member was replaced, create the directory. Nothing was done`,
       );
-    const kind = await kindOfDirectory(disk, dataDir);
+    const { kind } = await classifyDirectory(disk, { dataDir, walDir });
     if (kind === 'etcd' || kind === 'strange')
       throw createFailure(`${dataDir} contains files that do not belong to a Keelson member. Nothing was done`);
     return await lockDirectories(disk, walDir === undefined ? { dataDir } : { dataDir, walDir });

@@ -4,7 +4,7 @@ import type { SnapshotMeta } from '../../raft/types.ts';
 import { removeFile } from '../backend/remove-database.ts';
 
 /** Matches snapshot files, including unfinished ones left by older versions. */
-const SNAPSHOT = /^[0-9a-f-]+\.snap(\.part)?$|^incoming\.part$/;
+const SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap(\.part)?$|^incoming\.part$/;
 
 type Position = Pick<SnapshotMeta, 'index' | 'term'>;
 

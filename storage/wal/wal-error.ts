@@ -21,9 +21,16 @@ export class WalError extends Error {
   readonly code: WalErrorCode;
   readonly file: string | undefined;
   readonly offset: number | undefined;
+  /** The message without its advice to rebuild the member from the others, if it has that. */
+  readonly finding: string | undefined;
 
-  constructor(code: WalErrorCode, message: string, details: { file?: string; offset?: number; cause?: unknown } = {}) {
+  constructor(
+    code: WalErrorCode,
+    message: string,
+    details: { file?: string; offset?: number; finding?: string; cause?: unknown } = {},
+  ) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
+    this.finding = details.finding;
     this.code = code;
     this.file = details.file;
     this.offset = details.offset;
@@ -32,7 +39,7 @@ export class WalError extends Error {
 
 /** Returns the error for damage to durable data. The member must not start from such a log. */
 export function corrupt(file: string, offset: number, what: string): WalError {
-  const advice =
-    'This log must not be used: rebuild this member from the others (keelson cluster rebuild), under a new id.';
-  return new WalError('CORRUPT', `${file} at byte ${offset}: ${what}. ${advice}`, { file, offset });
+  const finding = `${file} at byte ${offset}: ${what}. This log must not be used`;
+  const advice = 'rebuild this member from the others (keelson cluster rebuild), under a new id.';
+  return new WalError('CORRUPT', `${finding}: ${advice}`, { file, offset, finding });
 }

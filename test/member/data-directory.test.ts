@@ -5,7 +5,9 @@ import { after, before, test } from 'node:test';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { startMember } from '../../member/member.ts';
-import { kindOfDirectory, takeDirectories } from '../../member/start/data-directory.ts';
+import { classifyDirectory } from '../../member/start/classify-directory.ts';
+import { takeDirectories } from '../../member/start/data-directory.ts';
+import { scanDirectory } from '../../member/start/own-files.ts';
 import { rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
 import { temporaryDirectory } from '../storage/etcd-file/kit.ts';
@@ -31,7 +33,7 @@ async function directory(name: string, files: readonly string[]): Promise<Member
   const dataDir = join(folder.path, name);
   for (const file of files) {
     await mkdir(join(dataDir, file, '..'), { recursive: true });
-    await writeFile(join(dataDir, file), '');
+    await writeFile(join(dataDir, file), file.endsWith('FORMAT') ? 'keelson 5\n' : '');
   }
   return { ...cluster.config('m1'), dataDir };
 }
@@ -47,13 +49,16 @@ const DIRECTORIES: readonly (readonly [readonly string[], string, RegExp | undef
   [['new_member_envs', 'member_id'], 'empty', undefined],
   [['notes.txt', 'backup.db'], 'strange', /\(it has backup\.db\)/],
   [['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], 'strange', /\(it has a, b, c and 2 more\): choose an empty directory/],
-  [['restoring/backend/CURRENT'], 'member', /a restore into .* was interrupted: run it again/],
+  [['snapshots/monday.db'], 'strange', /is not empty \(it has snapshots\)/],
+  [['member/snap/db', 'wal/notes.txt'], 'strange', /has the data of etcd, but cannot be used with wal: move that/],
+  [['member/snap/db', 'FORMAT'], 'strange', /has the data of etcd, but cannot be used with FORMAT/],
+  [['restoring/FORMAT', 'restoring/backend/CURRENT'], 'empty', /a restore into .* was interrupted: run it again/],
 ];
 
 test('a directory that holds something else is named, and nothing is written into it', async () => {
   for (const [i, [files, kind, refusal]] of DIRECTORIES.entries()) {
     const config = await directory(`kind-${i}`, files);
-    assert.equal(await kindOfDirectory(nodeDisk, config.dataDir), kind);
+    assert.equal((await classifyDirectory(nodeDisk, config)).kind, kind);
     const before = await readdir(config.dataDir, { recursive: true });
     if (refusal === undefined) await (await takeDirectories(nodeDisk, config)).release();
     else await assert.rejects(startMember(config, realIo()), refusal);
@@ -90,10 +95,12 @@ test('a database whose log is lost is not reinitialized', async () => {
   const { kvs } = await cluster.client('m1').range(rangeOf('key'));
   assert.equal(kvs.length, 1);
   await cluster.members.get('m1')?.stop();
+  const unknown = (await scanDirectory(nodeDisk, config.dataDir)).flatMap(({ foreign }) => foreign);
+  assert.deepEqual(unknown, [], 'directory-names.ts must list every file of a member');
 });
 
 test('data is moved aside inside its directory, and a move that was interrupted is finished by the next start', async () => {
-  const files = ['FORMAT', 'REJOIN', 'backend/CURRENT', 'wal/1.wal', 'notes.txt'];
+  const files = ['FORMAT', 'REJOIN', 'backend/CURRENT', 'wal/0000000000000001.wal', 'notes.txt'];
   for (const moved of [0, 1, 3, 4]) {
     const { dataDir } = await directory(`aside-${moved}`, files);
     const walDir = join(folder.path, `aside-wal-${moved}`);

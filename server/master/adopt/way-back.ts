@@ -111,7 +111,7 @@ export async function restoreEtcd(
   // The directory itself is often a mount point, so everything happens inside it.
   const [member, scratch, old] = [
     join(dataDir, 'member'),
-    join(dataDir, 'restoring'),
+    join(dataDir, `restoring-${id}`),
     join(dataDir, `member-before-${id}`),
   ];
   // A repeated command must not replace data to which etcd has written since.

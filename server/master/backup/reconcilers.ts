@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
 import type { SettingsJson } from '../../../config/settings.ts';
+import type { Disk } from '../../../io/interfaces.ts';
 import type { MetricSample } from '../../../member/observer.ts';
+import { listIfFolder } from '../../../member/start/own-files.ts';
 import type { Components } from '../../components.ts';
 import type { OpenMember } from '../../member/open.ts';
 import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
@@ -34,9 +36,9 @@ export function backupReconcilers(
   const { machine, logger } = master;
   const directory = join(machine.root, 'proof');
   const clean = (): Promise<void> =>
-    machine.disk
-      .removeTree(directory)
-      .catch((err: unknown) => logger.warn({ err }, 'cannot remove the copy that a proof has restored'));
+    removeDrills(machine.disk, directory).catch((err: unknown) =>
+      logger.warn({ err }, 'cannot remove the copy that a proof has restored'),
+    );
   // A master that was killed leaves its copy behind.
   let cleaned = clean();
   const drill = (goal: Goal, signal: AbortSignal): Promise<Verdict> => {
@@ -94,4 +96,13 @@ export function proofMetrics(
     ...gauge('proof_age_seconds', last && last.ageMs / 1000, 'Time since the last trial restore began.'),
     ...gauge('proof_duration_seconds', last && last.tookMs / 1000, 'Duration of the last trial restore.'),
   ];
+}
+
+/** Deletes the copies that drills have left, and their folder if it has nothing else. */
+async function removeDrills(disk: Disk, directory: string): Promise<void> {
+  const names = await listIfFolder(disk, directory);
+  if (names === undefined) return;
+  const drills = names.filter((name) => name.startsWith('keelson-drill-'));
+  const paths = drills.length === names.length ? [directory] : drills.map((name) => join(directory, name));
+  for (const path of paths) await disk.removeTree(path);
 }

@@ -4,7 +4,8 @@ import { readBytes } from '../../../config/files.ts';
 import type { RestoreSettings } from '../../../config/snapshot-options.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { Disk } from '../../../io/interfaces.ts';
-import { isIgnoredName } from '../../../member/start/data-directory.ts';
+import { isIgnoredName } from '../../../member/start/directory-names.ts';
+import { removeDirectory } from '../../../member/start/own-files.ts';
 import { certificatesIn } from '../../../pki/root-ca.ts';
 import type { Backend } from '../../../storage/backend/backend.ts';
 import { type BackendValues, indexValues } from '../../archive/current-values.ts';
@@ -71,7 +72,9 @@ async function readSaved(folder: MasterMachine): Promise<Saved> {
 }
 
 async function assertBlank(machine: MasterMachine, disk: Disk): Promise<void> {
-  if (!(await disk.exists(machine.root)) || (await disk.exists(restoringFileOf(machine)))) return;
+  if (!(await disk.exists(machine.root))) return;
+  const marker = await disk.readFile(restoringFileOf(machine)).catch(() => undefined);
+  if (marker?.length === 0) return;
   if (!(await disk.list(machine.root)).every((name) => isIgnoredName(name) || /^restoring\..*tmp$/.test(name)))
     throw new UsageError(`--data-dir: ${machine.root} is not empty; move it away first`);
 }
@@ -83,7 +86,8 @@ async function fill(
 ): Promise<PlanSummary> {
   const { disk } = machine;
   const discard = async (): Promise<void> => {
-    for (const path of [machine.store, machine.pki]) await disk.removeTree(path);
+    await removeDirectory(disk, machine.store);
+    await disk.removeTree(machine.pki);
   };
   await writeText(restoringFileOf(machine), '', disk);
   await discard();

@@ -35,7 +35,7 @@ export async function openDirectory(
   { components, loggerOf, runtime }: Opening,
 ): Promise<OpenDirectory> {
   const { machine } = command;
-  assertNotForeign(machine);
+  await assertNotForeign(machine, machine.disk, { isJoining: command.settings.has('join') });
   machine.checkDirectory('data-dir', machine.root);
   const known = readRecord(machine);
   const say = (line: string): void => loggerOf({}).info({}, line);

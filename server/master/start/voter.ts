@@ -4,6 +4,7 @@ import type { MemberOptions } from '../../../config/member/options.ts';
 import type { Settings, SettingValues } from '../../../config/settings.ts';
 import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { removeDirectory } from '../../../member/start/own-files.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
 import type { Components } from '../../components.ts';
 import { using } from '../../host/wait.ts';
@@ -77,7 +78,7 @@ export async function startVoter(
       start: async (initialCluster) => {
         if (initialCluster === undefined) return start();
         assert(master.record.state === 'joining', 'only a member that has promised nothing is discarded');
-        await machine.disk.removeTree(machine.store);
+        await removeDirectory(machine.disk, machine.store);
         return start({ 'initial-cluster': initialCluster });
       },
     });

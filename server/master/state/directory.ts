@@ -3,8 +3,10 @@ import { assert } from '../../../base/assert.ts';
 import { readBytes } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
-import type { FileReader } from '../../../io/interfaces.ts';
+import { type Disk, DiskError, type FileReader } from '../../../io/interfaces.ts';
 import { nodeFiles } from '../../../io/node/files.ts';
+import { classifyDirectory, type DataDirectory } from '../../../member/start/classify-directory.ts';
+import { describeStrange } from '../../../member/start/data-directory.ts';
 import type { Host } from '../../host/host.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
 import type { Step } from './adoption.ts';
@@ -201,19 +203,30 @@ export async function placeRecord(paths: MasterMachine, record: MasterRecord): P
 /** Reports whether a member has been started or restored in the directory. */
 export const hasStore = (paths: MasterPaths): boolean => paths.files.exists(join(paths.store, 'FORMAT'));
 
-const FOREIGN: readonly (readonly [sign: string, owner: string])[] = [
-  ['FORMAT', 'a member that was started without --init or --join'],
-  ['cluster.json', 'keelson up'],
-  [join('member', 'wal'), 'etcd'],
-];
-
 /**
- * Checks that the directory is usable.
- * Errors: UsageError if another kind of server keeps its data in the directory.
+ * Checks that the directory is usable. Errors: UsageError if another kind of server keeps its data in the directory, or
+ * the store's folder has something else.
  */
-export function assertNotForeign({ root, files }: MasterPaths): void {
-  const [, owner] = FOREIGN.find(([sign]) => files.exists(join(root, sign))) ?? [];
-  if (owner !== undefined) throw new UsageError(`--data-dir: ${root} holds the data of ${owner}; choose another`);
+export async function assertNotForeign(
+  { root, store, files }: MasterPaths,
+  disk: Disk,
+  { isJoining = false } = {},
+): Promise<void> {
+  // The caller reports a directory that cannot be read, with more advice.
+  const classify = (dataDir: string): Promise<DataDirectory | undefined> =>
+    classifyDirectory(disk, { dataDir }).catch((error: unknown) => {
+      if (error instanceof DiskError) return undefined;
+      throw error;
+    });
+  const reject = (dir: string, owner: string): never => {
+    throw new UsageError(`--data-dir: ${dir} holds the data of ${owner}; choose another`);
+  };
+  const [outer, inner] = [await classify(root), await classify(store)];
+  if (outer?.isUsed) reject(root, 'a member that was started without --init or --join');
+  if (files.exists(join(root, 'cluster.json'))) reject(root, 'keelson up');
+  if (outer?.hasEtcd) reject(root, 'etcd');
+  if (inner?.kind === 'etcd' && isJoining) reject(store, 'etcd');
+  if (inner?.kind === 'strange') throw new UsageError(`--data-dir: ${describeStrange(store, inner)}`);
 }
 
 /** Returns how to reach the store: through this master, or else through the others. Errors: UsageError. */

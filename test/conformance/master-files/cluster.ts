@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { isIgnoredName } from '../../../member/start/data-directory.ts';
+import { isIgnoredName } from '../../../member/start/directory-names.ts';
 import { type Machine, startMasters } from '../../kit/masters.ts';
 import { output } from '../../kit/process.ts';
 import { WITHOUT_WORKLOADS } from '../lean-masters.ts';

@@ -237,7 +237,8 @@ test('nothing is left of a restore that failed, and nothing is written into a di
 test('an interrupted restore starts over, and no member starts on its remains', async () => {
   const dataDir = join(folder.path, 'interrupted');
   await mkdir(join(dataDir, 'restoring', 'wal'), { recursive: true });
-  await writeFile(join(dataDir, 'restoring', 'wal', 'something'), utf8Bytes('half'));
+  await writeFile(join(dataDir, 'restoring', 'FORMAT'), 'keelson 5\n');
+  await writeFile(join(dataDir, 'restoring', 'wal', 'next.tmp'), utf8Bytes('half'));
   await mkdir(join(dataDir, 'lost+found'));
   const config = { ...cluster.config('m1'), dataDir };
   await assert.rejects(startMember(config, realIo()), /a restore into .*interrupted was interrupted: run it again/);
