@@ -1,4 +1,5 @@
 import { isYamlNull, type YamlTree } from '../apiserver/scheme/yaml-tree.ts';
+import { nodeFiles } from '../io/node/files.ts';
 import { RETIRED_KEYS, YAML_SECTIONS } from './member/file-sections.ts';
 import { rowOf, type Setting, type Table } from './setting.ts';
 import { suggestion } from './suggest.ts';
@@ -28,8 +29,12 @@ const NANOSECONDS_PER_MS = 1e6;
  * nanoseconds. Unknown keys are ignored with a notice, as in etcd, or rejected with `isStrict`. Errors: UsageError with
  * the file and the line. Source: etcd server/embed/config.go, configFromFile.
  */
-export function readSettingsFile(table: Table, path: string, { isStrict = false } = {}): FileSettings {
-  const { settings, documents } = readYamlSettings(path, Object.keys(YAML_SECTIONS));
+export function readSettingsFile(
+  table: Table,
+  path: string,
+  { isStrict = false, files = nodeFiles } = {},
+): FileSettings {
+  const { settings, documents } = readYamlSettings(path, Object.keys(YAML_SECTIONS), '--config-file', files);
   const further = documents.slice(1).find((document) => !isYamlNull(document));
   if (isStrict && further !== undefined) reject(`${path} line ${further.line}`, 'only one YAML document is allowed');
   const inputs = new Map<string, Input>();

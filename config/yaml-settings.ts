@@ -1,5 +1,6 @@
 import { YamlError } from '../apiserver/scheme/yaml-text.ts';
 import { isYamlNull, parseYamlTrees, type YamlTree } from '../apiserver/scheme/yaml-tree.ts';
+import { nodeFiles } from '../io/node/files.ts';
 import { readText } from './files.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -24,8 +25,9 @@ export function readYamlSettings(
   path: string,
   sections: readonly string[],
   flag = '--config-file',
+  files = nodeFiles,
 ): { readonly settings: readonly YamlSetting[]; readonly documents: readonly YamlTree[] } {
-  const text = readText(path, flag);
+  const text = readText(path, flag, files);
   const lines = text.split('\n');
   const fail = (line: number, problem: string): never => {
     throw new UsageError(`${flag}: ${path} ${findWebPageText(text) ?? `line ${line} ${problem}`}`);

@@ -1,5 +1,6 @@
 import { VERSION } from '../../base/version.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
+import { withImageDirectory } from '../../config/member/image-directory.ts';
 import { type MemberOptions, memberOptions } from '../../config/member/options.ts';
 import { loadMemberSettings } from '../../config/member/sources.ts';
 import type { Notice } from '../../config/settings-file.ts';
@@ -37,7 +38,7 @@ async function run(
     process.stdout.write(wantsHelp ? memberHelp(name) : versionText());
     return EXIT.ok;
   }
-  const sources = loadMemberSettings(given, process.env);
+  const sources = await withImageDirectory(loadMemberSettings(given, process.env));
   useDirectory(sources.settings.get('data-dir') || `${sources.settings.get('name')}.etcd`);
   const options = memberOptions(sources.settings);
   await checkMember(options);

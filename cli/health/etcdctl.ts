@@ -1,6 +1,8 @@
 import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { readClientTls } from '../../config/files.ts';
+import type { Given } from '../../config/flag.ts';
+import { isInImage } from '../../config/member/image-sources.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
@@ -9,6 +11,7 @@ import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { statusOf } from '../../etcd-client/status.ts';
 import { AlarmAction, AlarmType, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { type HealthFlags, parseArguments } from './arguments.ts';
+import { findOwnMember } from './own-member.ts';
 
 const FLAGS = {
   ...CREDENTIAL_FLAGS,
@@ -35,7 +38,7 @@ export async function runEtcdctl(args: readonly string[], environment: NodeJS.Pr
     const text = environment[`ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`];
     return text ? [[name, text] as const] : [];
   });
-  const flags = parseFlags(FLAGS, new Map([...variables, ...given]));
+  const flags = parseFlags(FLAGS, withOwnMember(new Map([...variables, ...given]), environment));
   const options = clientOptions(flags);
   const timeoutMs = flags.get('dial-timeout') + flags.get('command-timeout');
   const endpoints = flags.get('cluster') ? await listEndpoints(options, timeoutMs) : options.endpoints;
@@ -43,6 +46,16 @@ export async function runEtcdctl(args: readonly string[], environment: NodeJS.Pr
   if (results.length > 0 && results.every(Boolean)) return EXIT.ok;
   process.stderr.write('Error: unhealthy cluster\n');
   return EXIT.failure;
+}
+
+/** In the image, a check without endpoints is for the container's member, whose settings provide the defaults. */
+function withOwnMember(given: Given, environment: NodeJS.ProcessEnv): Given {
+  if (!isInImage(environment) || given.has('endpoints')) return given;
+  const { flags, extra } = findOwnMember(environment);
+  const chosen = new Map([...parseArguments(extra, { options: OPTIONS, usage: USAGE }).given, ...given]);
+  const isOverruled = (name: string): boolean =>
+    name === 'insecure-skip-tls-verify' ? chosen.has('cacert') : name === 'user' && chosen.has('password');
+  return new Map([...[...flags].filter(([name]) => !isOverruled(name)), ...chosen]);
 }
 
 function clientOptions(flags: Flags<typeof FLAGS>): KvClientOptions {

@@ -15,6 +15,9 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || (isIPv4(host) && LOOPBACK.check(host, 'ipv4'));
 }
 
+/** Reports whether a URL stands for all addresses of the machine. */
+export const isWildcard = (url: string): boolean => ['0.0.0.0', '::'].includes(hostOf(url));
+
 const isLocal = (url: string): boolean => url.startsWith('unix:') || isLoopback(hostOf(url));
 
 /**

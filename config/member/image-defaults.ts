@@ -1,13 +1,12 @@
-import { statSync } from 'node:fs';
+/** The defaults of the container image. They cannot be ETCD_ variables, because those would conflict with flags. */
+
 import { boolOf } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import type { FileSettings, Notice } from '../settings-file.ts';
 import { UsageError } from '../usage-error.ts';
-import { type Input, inputsOf } from '../values.ts';
-
-const DATA_DIR = '/var/lib/etcd';
-/** Bitnami's image has its data here without any setting, so a compose file for it only mounts the volume. */
-const BITNAMI = { volume: '/bitnami/etcd', dataDir: '/bitnami/etcd/data' };
-const EVERYWHERE = 'http://0.0.0.0:2379';
+import type { Input } from '../values.ts';
+import { isWildcard } from './exposure.ts';
+import { CLIENT_TLS, hasHttps } from './tls-options.ts';
 
 const WITHOUT_V2: Notice = {
   level: 'warn',
@@ -15,36 +14,46 @@ const WITHOUT_V2: Notice = {
   fields: { flag: 'enable-v2', why: "etcd's v2 store is not implemented" },
 };
 
-/**
- * Adds the defaults of the container image, which sets KEELSON_IMAGE_DEFAULTS. They cannot be ETCD_ variables, because
- * those would conflict with the user's flags. Errors: UsageError.
- */
-export function withImageDefaults(given: FileSettings, environment: NodeJS.ProcessEnv): FileSettings {
-  if (boolOf(environment['KEELSON_IMAGE_DEFAULTS'] ?? '') !== true) return given;
-  // Bitnami's image enables authentication for this variable. Ignoring it would leave the store open.
-  if (environment['ETCD_ROOT_PASSWORD'])
-    throw new UsageError(
-      'ETCD_ROOT_PASSWORD is not supported: put the password in a file, and set ETCD_ROOT_PASSWORD_FILE',
-    );
-  const textOf = (name: string): string | undefined => given.inputs.find((input) => input.name === name)?.text;
-  // A member with a certificate must not be reachable without TLS by default.
-  const hasTls = textOf('cert-file') !== undefined || textOf('auto-tls') !== undefined;
-  const isEverywhere = (textOf('listen-client-urls') ?? (hasTls ? '' : EVERYWHERE)) === EVERYWHERE;
-  const defaults = {
-    'declared-members': 'true',
-    'data-dir': hasBitnamiVolume() ? BITNAMI.dataDir : DATA_DIR,
-    ...(isEverywhere && { 'listen-client-urls': EVERYWHERE, 'advertise-client-urls': 'http://127.0.0.1:2379' }),
-  };
-  // Many compose files enable v2 for clients that have long used v3.
+/** Replaces a request for the v2 API with a warning. Many compose files have one for clients that have long used v3. */
+export function withoutV2({ inputs, notices }: FileSettings): FileSettings {
   const enablesV2 = ({ name, text }: Input): boolean => name === 'enable-v2' && boolOf(text) === true;
   return {
-    inputs: [...inputsOf(defaults, { kind: 'derived' }), ...given.inputs.filter((input) => !enablesV2(input))],
-    notices: [...given.notices, ...(given.inputs.some(enablesV2) ? [WITHOUT_V2] : [])],
+    inputs: inputs.filter((input) => !enablesV2(input)),
+    notices: [...notices, ...(inputs.some(enablesV2) ? [WITHOUT_V2] : [])],
   };
 }
 
-function hasBitnamiVolume(): boolean {
-  const deviceOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.dev;
-  const root = deviceOf('/');
-  return deviceOf(BITNAMI.dataDir) !== undefined || (deviceOf(BITNAMI.volume) ?? root) !== root;
+/**
+ * Adds the defaults, apart from the data directory. With its own configuration (`isConfigured`), Bitnami's image listens
+ * on localhost unless that says otherwise. Errors: UsageError if a store that asks for TLS would serve without it.
+ */
+export function withImageDefaults(given: Settings, { isConfigured }: { readonly isConfigured: boolean }): Settings {
+  // With an http URL that the user has chosen, etcd too only warns.
+  if (isConfigured || !given.has('listen-client-urls')) given.check(() => assertTlsApplies(given));
+  const settings = given.withDefaults({
+    'declared-members': true,
+    'listen-client-urls': isConfigured || asksForTls(given) ? undefined : ['http://0.0.0.0:2379'],
+  });
+  const listen = settings.get('listen-client-urls');
+  if (!listen.some(isWildcard)) return settings;
+  const host = ownHost(settings);
+  const advertise = listen.filter(isWildcard).map((url) => url.replace(/(?<=\/\/).*(?=:\d+$)/, host));
+  return settings.withDefaults({ 'advertise-client-urls': [...new Set(advertise)] });
+}
+
+const asksForTls = (settings: Settings): (typeof CLIENT_TLS)[number] | undefined =>
+  CLIENT_TLS.find((name) => settings.get(name));
+
+function assertTlsApplies(settings: Settings): void {
+  const name = asksForTls(settings);
+  const lists = ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'] as const;
+  if (name === undefined || hasHttps(lists.flatMap((list) => settings.get(list)))) return;
+  throw new UsageError(`--${name} needs an https URL in --listen-client-urls, such as https://0.0.0.0:2379`, name);
+}
+
+/** Clients that read the member list can reach the host at which the other members reach this one. */
+function ownHost(settings: Settings): string {
+  const urls = settings.given('initial-advertise-peer-urls') ?? settings.get('listen-peer-urls');
+  const hosts = urls.filter((url) => !isWildcard(url)).map((url) => new URL(url).hostname);
+  return hosts.find((host) => host !== 'localhost' && host !== '') ?? '127.0.0.1';
 }

@@ -16,12 +16,12 @@ import { invalidValue, UsageError } from '../usage-error.ts';
 import { parseDurationMs } from '../value-types.ts';
 import { authOptions } from './auth-options.ts';
 import { type DeclaredOptions, declaredOptions } from './declared-options.ts';
-import { browserGuardFlags, exposureNotices } from './exposure.ts';
+import { browserGuardFlags, exposureNotices, isWildcard } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { checkSelf, clusterOf } from './initial-cluster.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
 import { takeoverOptions } from './takeover-options.ts';
-import { clientTls, peerTls, type TlsChoice } from './tls-options.ts';
+import { CLIENT_TLS, clientTls, hasHttps, PEER_TLS, peerTls, type TlsChoice } from './tls-options.ts';
 
 /** The validated settings of a member. All files have been read. */
 export interface MemberOptions {
@@ -45,6 +45,8 @@ export interface MemberOptions {
   readonly takeover?: KvClientOptions | undefined;
   /** Set if the member joins its cluster by itself. */
   readonly declared?: DeclaredOptions | undefined;
+  /** Whether the settings name the member's peer URLs, so that its entry in the cluster should have them. */
+  readonly checksPeerUrls: boolean;
   /** How long the member's thread polls for an expected message; 0 disables polling. */
   readonly busyPollMs: number;
   /** Unsafe: disables fsync. */
@@ -88,10 +90,17 @@ function readOptions(settings: Settings): MemberOptions {
     backup: backupSettings(settings, process.env),
     takeover: takeoverOptions(settings, config),
     declared: declaredOptions(settings, config),
+    checksPeerUrls: checksPeerUrls(settings, urls),
     busyPollMs: busyPollMs(settings),
     withoutFsync: settings.get('unsafe-no-fsync'),
-    notices: [...noticesOf(settings, apiUrls), ...exposureNotices(settings, { client: apiUrls, peer: urls.peer })],
+    notices: [...noticesOf(settings, urls), ...exposureNotices(settings, { client: apiUrls, peer: urls.peer })],
   };
+}
+
+/** Masters have their own procedure to move. A default must not undo an `etcdctl member update`. */
+function checksPeerUrls(settings: Settings, { advertisePeer }: MemberUrls): boolean {
+  if ((settings.mode !== 'member' && settings.mode !== 'server') || advertisePeer.some(isWildcard)) return false;
+  return settings.has('initial-advertise-peer-urls') || settings.has('listen-peer-urls');
 }
 
 /** Adds the defaults with which a store without TLS that holds an API server's objects rejects web pages. */
@@ -113,7 +122,7 @@ interface MemberUrls {
 function urlsOf(settings: Settings): MemberUrls {
   const client = bindUrls(settings, 'listen-client-urls');
   const peer = bindUrls(settings, 'listen-peer-urls');
-  const isEverywhere = client.some((url) => /^\[?(?:0\.0\.0\.0|::)\]?$/.test(new URL(url).hostname));
+  const isEverywhere = client.some(isWildcard);
   if (isEverywhere && !settings.has('advertise-client-urls'))
     throw new UsageError(
       '--advertise-client-urls is required when --listen-client-urls is set explicitly',
@@ -215,7 +224,8 @@ function progressInterval(settings: Settings): number {
 }
 
 /** Returns notices about given flags that have less effect than their names suggest. */
-function noticesOf(settings: Settings, clientUrls: readonly string[]): readonly Notice[] {
+function noticesOf(settings: Settings, { client, http, metrics, peer }: MemberUrls): readonly Notice[] {
+  const clientUrls = [...client, ...http];
   const ignored = settings.names().filter((name) => rowOf(MEMBER_SETTINGS, name)?.ignored);
   const notices: Notice[] = ignored.map((name) => ({
     level: 'warn',
@@ -245,6 +255,9 @@ function noticesOf(settings: Settings, clientUrls: readonly string[]): readonly 
         fields: { 'client-url': url },
       });
   }
+  const unused = [...(hasHttps([...clientUrls, ...metrics]) ? [] : CLIENT_TLS), ...(hasHttps(peer) ? [] : PEER_TLS)];
+  for (const flag of unused.filter((name) => name !== 'cert-file' && settings.get(name)))
+    notices.push({ level: 'warn', message: 'flag without effect', fields: { flag, why: 'no listen URL is https' } });
   return notices;
 }
 

@@ -1,3 +1,5 @@
+import type { FileReader } from '../../io/interfaces.ts';
+import { nodeFiles } from '../../io/node/files.ts';
 import type { Given } from '../flag.ts';
 import { rowOf } from '../setting.ts';
 import type { Settings } from '../settings.ts';
@@ -5,9 +7,19 @@ import { type FileSettings, type Notice, readSettingsFile } from '../settings-fi
 import { MEMBER_SETTINGS } from '../table/member.ts';
 import { UsageError } from '../usage-error.ts';
 import { type Input, inputsOf, Values } from '../values.ts';
-import { withImageDefaults } from './image-defaults.ts';
+import { withImageDefaults, withoutV2 } from './image-defaults.ts';
+import {
+  assertSupported,
+  type Environment,
+  isImageVariable,
+  isInImage,
+  joinSources,
+  readBitnamiConfiguration,
+  withFileVariables,
+} from './image-sources.ts';
 
 export type { Notice } from '../settings-file.ts';
+export type { Environment } from './image-sources.ts';
 
 /** Parsed settings, and the messages about their sources to log once there is a logger. */
 export interface LoadedSettings {
@@ -15,19 +27,43 @@ export interface LoadedSettings {
   readonly notices: readonly Notice[];
 }
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+/** A member's settings. In the container image, `withImageDirectory` completes them. */
+export interface MemberSources extends LoadedSettings {
+  readonly image?: { readonly inputs: readonly Input[]; readonly environment: Environment };
+}
 
 /**
  * Collects a member's settings from the command line and ETCD_* variables or, as in etcd, only from the configuration
  * file if one is named. Errors: UsageError for an unreadable file, for a setting given both as a variable and as a
  * flag, and for one given under both its old and its new name.
  */
-export function loadMemberSettings(given: Given, environment: Environment): LoadedSettings {
+export function loadMemberSettings(given: Given, environment: Environment, files = nodeFiles): MemberSources {
+  if (isInImage(environment)) return loadInImage(given, withFileVariables(environment, files), files);
+  const { inputs, notices } = readSources(given, environment);
+  return { settings: parse(inputs), notices };
+}
+
+/** Adds what the start scripts of Bitnami's image read, and the defaults of Keelson's. */
+function loadInImage(given: Given, environment: Environment, files: FileReader): MemberSources {
+  assertSupported(environment, { isEmpty: false });
+  const own = readSources(given, environment);
+  // The scripts enable authentication for this variable even if etcd reads only a file.
+  const password = { inputs: readVariables(['root-password-file'], environment, 'ETCD'), notices: [] };
+  const configured = readBitnamiConfiguration(environment, files);
+  const { inputs, notices } = withoutV2([password, configured ?? []].flat().reduce(joinSources, own));
+  return {
+    settings: withImageDefaults(parse(inputs), { isConfigured: configured !== undefined }),
+    notices: notices.filter(({ fields }) => !isImageVariable(String(fields['environment-variable']))),
+    image: { inputs, environment },
+  };
+}
+
+function readSources(given: Given, environment: Environment): FileSettings {
   const file = given.get('config-file') ?? environment['ETCD_CONFIG_FILE'];
-  const { inputs, notices } = withImageDefaults(
-    file ? fromFile(file) : fromCommandLine(given, environment),
-    environment,
-  );
+  return file ? fromFile(file) : fromCommandLine(given, environment);
+}
+
+function parse(inputs: readonly Input[]): Settings {
   for (const { name } of inputs) {
     const now = rowOf(MEMBER_SETTINGS, name)?.renamed;
     if (inputs.some((other) => other.name === now))
@@ -35,7 +71,7 @@ export function loadMemberSettings(given: Given, environment: Environment): Load
   }
   // `Settings.of` would load the API server's rows into the member's program.
   const defaults: Settings = new Values(MEMBER_SETTINGS, 'member');
-  return { settings: defaults.withInputs(inputs), notices };
+  return defaults.withInputs(inputs);
 }
 
 function fromFile(file: string): FileSettings {

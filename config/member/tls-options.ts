@@ -21,13 +21,19 @@ export type TlsChoice =
 /** The settings that are the same for clients and members. */
 export type TlsVersions = Pick<TlsSettings, 'minVersion' | 'maxVersion' | 'ciphers'>;
 
+/** The settings that ask for TLS, which only an https URL provides. */
+export const CLIENT_TLS = ['cert-file', 'auto-tls', 'trusted-ca-file', 'client-cert-auth'] as const;
+export const PEER_TLS = ['peer-cert-file', 'peer-auto-tls', 'peer-trusted-ca-file'] as const;
+
+export const hasHttps = (urls: readonly string[]): boolean => urls.some((url) => url.startsWith('https:'));
+
 /**
  * Reads and validates the client TLS flags and their files. Returns undefined if no URL is https. Errors: UsageError
  * that names the flag.
  */
 export function clientTls(settings: Settings, urls: readonly string[]): TlsChoice | undefined {
   const versions = versionsOf(settings);
-  if (!urls.some((url) => url.startsWith('https:'))) {
+  if (!hasHttps(urls)) {
     if (settings.get('client-cert-auth'))
       throw new UsageError('--client-cert-auth needs an https URL in --listen-client-urls', 'client-cert-auth');
     return undefined;
@@ -57,7 +63,7 @@ export function clientTls(settings: Settings, urls: readonly string[]): TlsChoic
 /** Reads the peer TLS flags. Returns undefined if the URLs are http. Errors: UsageError that names the flag. */
 export function peerTls(settings: Settings, urls: readonly string[]): TlsChoice | undefined {
   const versions = versionsOf(settings);
-  if (!urls.some((url) => url.startsWith('https:'))) {
+  if (!hasHttps(urls)) {
     if (settings.get('peer-client-cert-auth'))
       throw new UsageError('--peer-client-cert-auth needs https in --listen-peer-urls', 'peer-client-cert-auth');
     return undefined;

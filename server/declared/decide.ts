@@ -6,6 +6,7 @@ import type { MemberConfig } from '../../member/config.ts';
 import { relate, type Sighting } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { PeerStanding } from '../../proto/gen/peer.ts';
+import { describeOutdated, isSameUrls } from '../membership/own-peer-urls.ts';
 
 /** The state of a data directory. */
 export type Directory =
@@ -39,6 +40,17 @@ export type Beginning =
 export interface Quorum {
   readonly url: string;
   readonly members: readonly Member[];
+}
+
+/** Explains why each of some voters does not respond at the peer URL that the cluster lists. */
+export function describeSilent(voters: readonly Member[], peers: readonly Peer[]): string {
+  const texts = voters.map((voter) => {
+    const moved = peers.find(({ standing }) => standing?.memberId === voter.ID);
+    if (moved !== undefined) return describeOutdated(voter, [moved.url]);
+    const id = voter.ID.toString(16);
+    return `the voter ${voter.name || id} does not run at ${voter.peerURLs.join()}: start it, or remove it with etcdctl member remove ${id}`;
+  });
+  return texts.join('; ');
 }
 
 export interface Situation {
@@ -147,7 +159,5 @@ function describe({ name, standing, failure }: Peer): string {
 }
 
 const names = (peers: readonly Peer[]): string => peers.map(({ name }) => name).join(', ');
-
-const isSameUrls = (a: readonly string[], b: readonly string[]): boolean => a.toSorted().join() === b.toSorted().join();
 
 const wait = (reason: string): Decision => ({ type: 'wait', reason });

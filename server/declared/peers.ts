@@ -83,6 +83,15 @@ export async function findQuorum(io: PeerIo, peers: readonly Peer[]): Promise<Qu
   return undefined;
 }
 
+/** Returns the voters that do not run at their listed peer URLs. It asks only those that `peers` does not cover. */
+export async function findSilent(io: PeerIo, voters: readonly Member[], peers: readonly Peer[]): Promise<Member[]> {
+  const unasked = voters.filter(({ peerURLs }) => !peers.some(({ url }) => peerURLs.includes(url)));
+  const all = [...peers, ...(await survey(io, unasked.map(asDeclared)))];
+  return voters.filter(
+    ({ ID, peerURLs }) => !all.some(({ url, standing }) => standing?.memberId === ID && peerURLs.includes(url)),
+  );
+}
+
 /** Returns the membership calls of the member at a peer URL. They fail with StoreError. */
 export function clusterAt(
   io: PeerIo,

@@ -3,7 +3,7 @@ import { ArchiveError } from '../../backup/archive-error.ts';
 import { pointText } from '../../backup/format/names.ts';
 import { assert } from '../../base/assert.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
-import { StoreError } from '../../base/store-error.ts';
+import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import type { Declaration } from '../../config/member/declared-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { statusOf } from '../../etcd-client/status.ts';
@@ -13,11 +13,11 @@ import { hex } from '../../member/peers/hello.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { addLearner, removeById } from '../membership/changes.ts';
 import { type BeginningSources, type PlannedBeginning, planBeginning } from './beginning.ts';
-import { type Decision, type Directory, decide, isEntryOf, type Quorum } from './decide.ts';
+import { type Decision, type Directory, decide, describeSilent, isEntryOf, type Peer, type Quorum } from './decide.ts';
 import { clearEmptyDirectory, prepareToJoin } from './directory.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { listenWhileWaiting } from './listener.ts';
-import { clusterAt, findQuorum, survey } from './peers.ts';
+import { clusterAt, findQuorum, findSilent, survey } from './peers.ts';
 
 export interface PreparationOptions extends Omit<BeginningSources, 'restore'> {
   /** Errors: UsageError. */
@@ -32,6 +32,8 @@ export interface Prepared {
   readonly config: MemberConfig;
   readonly step: Exclude<Decision['type'], 'wait' | 'read-archive'>;
 }
+
+const BLOCKED_BY_VOTERS: readonly StoreErrorCode[] = ['UNHEALTHY', 'NOT_ENOUGH_STARTED_MEMBERS'];
 
 /** Repeats the decision for a directory on which no member can start, and carries it out. */
 export class Preparation {
@@ -86,7 +88,7 @@ export class Preparation {
         return this.#round();
       }
       case 'join':
-        return { step: 'join', config: await this.#join(config, decision.quorum) };
+        return (await this.#joinOrExplain(config, decision.quorum, peers)) ?? { step: 'join', config };
       case 'found':
       case 'restore':
         return (await this.#begin(config)) ?? { step: decision.type, config };
@@ -95,19 +97,48 @@ export class Preparation {
     }
   }
 
+  /** Returns a reason to wait if voters that do not respond prevent the join. */
+  async #joinOrExplain(
+    config: MemberConfig,
+    quorum: Quorum,
+    peers: readonly Peer[],
+  ): Promise<{ readonly reason: string } | undefined> {
+    const voters = quorum.members.filter((each) => !each.isLearner && !isEntryOf(each, config.advertisePeerUrls));
+    const silent = await findSilent(this.#options.io, voters, peers);
+    const blocked = { reason: `this member cannot join yet, because ${describeSilent(silent, peers)}` };
+    // A learner could not respond to a leader that has moved.
+    const leader = peers.find(({ url }) => url === quorum.url)?.standing?.leader;
+    if (silent.some(({ ID }) => ID === leader && peers.some(({ standing }) => standing?.memberId === ID)))
+      return blocked;
+    try {
+      await this.#join(config, quorum, { isPatient: silent.length === 0 });
+      return undefined;
+    } catch (error) {
+      const isRejected = error instanceof StoreError && BLOCKED_BY_VOTERS.includes(error.code);
+      if (isRejected && silent.length > 0) return blocked;
+      throw error;
+    }
+  }
+
   /** Replaces the member's old entry with a learner. The old ID has lost its votes, so it is never used again. */
-  async #join(config: MemberConfig, { url, members }: Quorum): Promise<MemberConfig> {
+  async #join(
+    config: MemberConfig,
+    { url, members }: Quorum,
+    { isPatient }: { readonly isPatient: boolean },
+  ): Promise<void> {
     const { io, logger } = this.#options;
     const access = { cluster: clusterAt(io, url), clock: io.clock };
-    const old = members.filter((member) => isEntryOf(member, config.advertisePeerUrls));
+    const peerURLs = config.advertisePeerUrls;
+    const old = members.filter((member) => isEntryOf(member, peerURLs));
     for (const { ID } of old) await removeById(access, ID);
-    const { member } = await addLearner(access, ...config.advertisePeerUrls);
+    const { member } = await (isPatient
+      ? addLearner(access, ...peerURLs)
+      : access.cluster.memberAdd({ peerURLs, isLearner: true }));
     assert(member !== undefined, 'an addition returns the new member');
     if (this.#directory.type === 'empty') await clearEmptyDirectory(io.disk, config);
-    const aside = await prepareToJoin(io.disk, config, member.ID);
+    const aside = await prepareToJoin(io, config, member.ID);
     const replaced = old.map(({ ID }) => hex(ID)).join() || undefined;
     logger.info({ memberId: hex(member.ID), replaced, oldData: aside }, 'joining the cluster as a learner');
-    return config;
   }
 
   async #begin(config: MemberConfig): Promise<{ readonly reason: string } | undefined> {

@@ -6,6 +6,7 @@ import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { relate, type Sighting, sightingOf } from '../../member/lineage/relation.ts';
 import type { Member } from '../../member/member.ts';
+import type { Member as Entry } from '../../proto/gen/etcd.ts';
 import { isEntryOf, type Peer, runs } from './decide.ts';
 import { describeJoining, describeRival } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
@@ -60,9 +61,12 @@ function mayRegainQuorum({ own, declared, undeclared }: Outage): boolean {
       no: () => declared.includes(peer),
       unknown: () => declared.includes(peer),
     });
-  const urls = [...declared, ...undeclared].filter(mayVote).flatMap(({ url }) => url.split(','));
+  const able = [...declared, ...undeclared].filter(mayVote);
+  const urls = able.flatMap(({ url }) => url.split(','));
+  // A voter that is declared with a new peer URL still has its data.
+  const isAble = (voter: Entry): boolean => isEntryOf(voter, urls) || able.some(({ name }) => name === voter.name);
   const voters = members.filter(({ isLearner }) => !isLearner);
-  return 2 * voters.filter((voter) => voter.ID === memberId || isEntryOf(voter, urls)).length > voters.length;
+  return 2 * voters.filter((voter) => voter.ID === memberId || isAble(voter)).length > voters.length;
 }
 
 /** Returns the members that must be blank before this one continues alone. */

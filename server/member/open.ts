@@ -6,18 +6,22 @@ import { EXIT, ExitError } from '../../config/usage-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
+import type { MemberConfig } from '../../member/config.ts';
 import { diskFull } from '../../member/failure.ts';
 import type { Member } from '../../member/member.ts';
 import { startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import type { MemberEvent, MetricSample } from '../../member/observer.ts';
+import { lockDirectories } from '../../member/start/data-directory.ts';
 import { rebuildCommand } from '../../member/start/forgotten.ts';
 import { otherClientUrls } from '../../member/start/join.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
+import { countStoredRows } from '../../member/start/stored-rows.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import { closeEtcd, connectEtcd } from '../../takeover/etcd.ts';
 import { seedFounder } from '../../takeover/seed.ts';
 import { type ArchiverHost, MemberBackup } from '../archiver/archiver.ts';
+import { checkOwnPeerUrls } from '../membership/own-peer-urls.ts';
 import type { Logger } from '../process/log.ts';
 import type { Ending } from '../process/shutdown.ts';
 import { eventLog } from './log.ts';
@@ -77,6 +81,8 @@ export async function openMember(
   // Nothing is awaited before this, so the archiver sees the first entry that the member applies.
   const backup = new MemberBackup(member, options.backup, { logger, host });
   const takeover = runTakeover(member, options.takeover && connectEtcd(options.takeover), logger);
+  if (options.checksPeerUrls && options.takeover === undefined)
+    checkOwnPeerUrls(member, ready, logger).catch((err: unknown) => logger.error({ err }, 'cannot check the peer URL'));
   exportMemberMetrics(registry, backup);
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
@@ -145,7 +151,17 @@ async function startIt(options: MemberOptions, logger: Logger, io: MemberIo): Pr
  */
 async function rebuildText(error: WalError, { config, clientTls }: MemberOptions, io: MemberIo): Promise<string> {
   const clientUrls = await otherClientUrls(config, io);
-  return `${error.message} On this machine: ${rebuildCommand(config, clientUrls, tlsFlags(clientTls))}`;
+  if (clientUrls.length > 0 || !(await isSoleMember(config, io)))
+    return `${error.message} On this machine: ${rebuildCommand(config, clientUrls, tlsFlags(clientTls))}`;
+  if (error.finding === undefined) return error.message;
+  return `${error.finding}. This is the only member of its cluster, so no other has its data. Keep ${config.dataDir}, and restore a backup into an empty directory (keelson snapshot restore, keelson backup restore, or --restore-to)`;
+}
+
+/** The stored members decide, because a cluster may have grown since --initial-cluster was written. */
+async function isSoleMember(config: MemberConfig, io: MemberIo): Promise<boolean> {
+  const lock = await lockDirectories(io.disk, config);
+  const count = countStoredRows(io, config.dataDir, { space: 'member', limit: 2 });
+  return ((await count.finally(() => lock.release())) ?? config.initialCluster.length) === 1;
 }
 
 /** Returns client flags with those TLS files of this member that also work for connecting to the others. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -123,4 +123,28 @@ test('without --declared-members, the peer port changes no membership', async (t
   const { code, stderr } = await shrink(first);
   assert.equal(code, 1);
   assert.match(stderr, /cannot remove \w+: m0 runs without --declared-members/);
+});
+
+test('a sole voter updates its peer URL; with a second voter it names the remedy, and with a lost log a backup', async (t) => {
+  const { first, second, third, launch } = await setUp(t);
+  const original = launch(first, [first]);
+  await untilHealthy(first.clientUrl, original);
+  await original.stop();
+  const moved = { ...first, peerUrl: third.peerUrl };
+  const sole = launch(moved, [moved]);
+  await sole.waitFor(/updated the peer URL of this member/, WAIT.timeoutMs);
+  await sole.stop();
+
+  const log = join(first.dataDir, 'wal');
+  renameSync(log, `${log}-away`);
+  const damaged = await run(process.execPath, [KEELSON, 'member', ...memberFlags(moved, [moved])], WAIT);
+  assert.match(damaged.stderr, /^(?!.*rebuild).*the log is lost.*only member of its cluster.*restore a backup/m);
+  renameSync(`${log}-away`, log);
+
+  const again = launch(moved, [moved], '--declared-members');
+  await eventually('the new URL', async () => (await call(first, 'cluster/member/list')).includes(moved.peerUrl), WAIT);
+  await call(first, 'cluster/member/add', { peerURLs: [second.peerUrl] });
+  await again.stop();
+  const remedy = new RegExp(`outdated peer URL ${moved.peerUrl}.*member update \\w+ --peer-urls=${first.peerUrl}`);
+  await launch(first, [first, second]).waitFor(remedy, WAIT.timeoutMs);
 });

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { adoptionBlocks } from './adoption.ts';
 import { commandBlocks } from './commands.ts';
+import { imageBlocks } from './image.ts';
 import { kindBlocks } from './kinds.ts';
 import { metricBlocks } from './metrics.ts';
 import { flagBlocks, masterBlocks } from './settings.ts';
@@ -14,6 +15,7 @@ const PAGES = {
   'member-flags': flagBlocks('member'),
   'apiserver-flags': flagBlocks('apiserver'),
   'adoption-flags': adoptionBlocks(),
+  'image-settings': imageBlocks(),
   kinds: kindBlocks(),
   metrics: await metricBlocks(),
 };

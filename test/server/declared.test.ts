@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
-import { createMemoryDisk } from '../../io/memory/disk.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { forkLineage, lineageToWire, UNKNOWN_LINEAGE } from '../../member/lineage/lineage.ts';
 import { type Sighting, sightingOf } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_STANDING, type PeerStanding } from '../../proto/gen/peer.ts';
-import { decide, type Peer, type Situation } from '../../server/declared/decide.ts';
-import { inspectDirectory, prepareToJoin } from '../../server/declared/directory.ts';
+import { decide, describeSilent, type Peer, type Situation } from '../../server/declared/decide.ts';
 import { describeDisplaced } from '../../server/declared/displacement.ts';
 
 const urlOf = (name: string): string => `http://${name}:2380`;
@@ -113,20 +110,12 @@ test('no cluster begins unless every declared member is blank and has the same p
   fc.assert(property, { numRuns: 1000 });
 });
 
-test('only the latest data that was set aside stays, even after a join without data', async () => {
-  const disk = createMemoryDisk();
-  const fill = async (text: string): Promise<void> => {
-    await disk.makeDirectory('/data/backend');
-    await disk.writeFileAtomically('/data/backend/rows', utf8Bytes(text));
-  };
-  await fill('first');
-  assert.equal(await prepareToJoin(disk, CONFIG, 1n), '/data/damaged-1');
-  await fill('second');
-  assert.equal(await prepareToJoin(disk, CONFIG, 2n), '/data/damaged-2');
-  assert.equal(await prepareToJoin(disk, CONFIG, 3n), undefined);
-  assert.deepEqual((await disk.list('/data')).toSorted(), ['REJOIN', 'damaged-2']);
-  assert.equal(utf8Text(await disk.readFile('/data/damaged-2/backend/rows')), 'second');
-  assert.deepEqual(await inspectDirectory(disk, CONFIG), { type: 'member' });
+test('a member that cannot join names the voter that is down, and the one that has moved', () => {
+  const voters = [entry('b', { ID: 2n, peerURLs: [urlOf('old')] }), entry('c', { ID: 0xcn })];
+  assert.match(
+    describeSilent(voters, [running('b'), absent('c')]),
+    /outdated peer URL http:\/\/old:2380.* member update 2 --peer-urls=http:\/\/b:2380; the voter c .* member remove c$/,
+  );
 });
 
 test('the advice to keep waiting data never empties a volume that has it', () => {

@@ -30,6 +30,7 @@ mount --bind "$volume" "$root$target"
 mount -t proc proc "$root/proc"
 mount --bind /dev/null "$root/dev/null"
 exec "$@"`;
+const BITNAMI_CHECK = '/opt/bitnami/scripts/etcd/healthcheck.sh';
 const HEALTH = ['etcdctl', 'endpoint', 'health'];
 
 const folder = await temporaryFolder();
@@ -140,11 +141,11 @@ test("a member takes the command line of Milvus' compose file, and its health ch
 
 test("a member takes the variables and the volume of a compose file for Bitnami's image", async () => {
   const environment = { ETCD_ENABLE_V2: 'true', ALLOW_NONE_AUTHENTICATION: 'yes' };
-  const container = { host: second, environment, volume: 'apisix', mountPath: '/bitnami/etcd' };
+  const container = { host: second, environment, volume: 'apisix', mountPath: '/bitnami' };
   const member = await startIn(container);
-  await untilPasses(container, ['/opt/bitnami/scripts/etcd/healthcheck.sh'], member);
+  await untilPasses(container, [BITNAMI_CHECK], member);
   await untilPasses({ host: third, volume: 'none' }, [...HEALTH, '--endpoints=http://m2:2379'], member);
-  assert.ok(await readFile(at('apisix/data/FORMAT')));
+  assert.ok(await readFile(at('apisix/etcd/data/FORMAT')));
   await member.stop('SIGKILL');
 });
 
@@ -168,16 +169,20 @@ test('the health checks take TLS and a user, from flags and from variables', asy
   await writeFile(at('added/etc/tls/password'), 'sesame\n');
   await output(run('chmod', ['-R', 'a+rX', at('added/etc/tls')]));
   const [ca, cert, key] = ['ca.crt', 'member.crt', 'member.key'].map((name) => `/etc/tls/${name}`);
-  const url = 'https://localhost:2379';
+  const url = 'https://localhost:2479';
   const container = { host: third, volume: 'secure' };
-  const member = await startIn(container, [
-    'etcd',
-    `--listen-client-urls=${url}`,
-    `--cert-file=${cert}`,
-    `--key-file=${key}`,
-    `--trusted-ca-file=${ca}`,
-    '--root-password-file=/etc/tls/password',
-  ]);
+  const configured = {
+    ...container,
+    environment: {
+      ETCD_LISTEN_CLIENT_URLS: 'https://0.0.0.0:2479',
+      ETCD_CFG_CERT_FILE: `${cert}`,
+      ETCD_CFG_KEY_FILE: `${key}`,
+      ETCD_CFG_TRUSTED_CA_FILE: `${ca}`,
+      ETCD_ROOT_PASSWORD_FILE: '/etc/tls/password',
+    },
+  };
+  const member = await startIn(configured);
+  await untilPasses(configured, [BITNAMI_CHECK], member);
   const tls = `--cacert ${ca} --cert ${cert} --key ${key}`.split(' ');
   const check = [...HEALTH, `--endpoints=${url}`, ...tls];
   await untilPasses(container, [...check, '--user', 'root', '--password', 'sesame'], member);

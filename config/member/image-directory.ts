@@ -1,0 +1,149 @@
+/** Finds the data directory of a member in the image, where etcd's, Bitnami's or an earlier image has left its data. */
+
+import { readFileSync, statSync } from 'node:fs';
+import { isAbsolute, resolve } from 'node:path';
+import { type Disk, DiskError } from '../../io/interfaces.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { classifyDirectory } from '../../member/start/classify-directory.ts';
+import type { Notice } from '../settings-file.ts';
+import { UsageError } from '../usage-error.ts';
+import type { Input } from '../values.ts';
+import { assertSupported } from './image-sources.ts';
+import { BITNAMI, ETCD_WORKING_DIR } from './image-table.ts';
+import type { LoadedSettings, MemberSources } from './sources.ts';
+
+/** The file system of a container. */
+export interface Container {
+  readonly disk: Disk;
+  readonly workingDir: string;
+  /** Reports whether a path is on another mount than the root. */
+  isOnVolume(path: string): boolean;
+}
+
+/** A possible data directory. `other` is etcd's data, or a directory that this user may not read. */
+interface Place {
+  readonly path: string;
+  readonly holds: 'member' | 'other' | 'begun' | 'nothing';
+}
+
+/**
+ * Sets the data directory to the one that has a store, or else to one on a volume. Outside the image, it changes
+ * nothing. Errors: UsageError if the choice is ambiguous, or a store would be founded while its data is elsewhere.
+ */
+export async function withImageDirectory(sources: MemberSources, container = thisContainer()): Promise<LoadedSettings> {
+  const { settings, image } = sources;
+  if (image === undefined) return sources;
+  const given = image.inputs.findLast(({ name }) => name === 'data-dir');
+  const paths = candidatesFor(given, settings.get('name'), container);
+  const places = await Promise.all([...new Set([...paths, BITNAMI.dataDir])].map((path) => look(path, container)));
+  const found = chooseStore(places.filter(({ path }) => paths.includes(path)));
+  const strays = places.filter(({ path, holds }) => path !== found && (holds === 'other' || holds === 'member'));
+  if (found === undefined && strays.length > 0)
+    throw new UsageError(
+      `--data-dir: ${given?.text} has no data, but ${BITNAMI.dataDir} has: name that directory, or unmount it`,
+    );
+  if (found === undefined) assertSupported(image.environment, { isEmpty: true });
+  const dataDir = found ?? (await chooseNew(given, settings.get('name'), container));
+  const log = image.inputs.findLast(({ name }) => name === 'wal-dir');
+  const walDir = log && (await placeRelative(log.text, container));
+  const unused = strays.map(({ path }) => path);
+  const notices = [...sources.notices, ...noticesOf(dataDir, { given, unused, container })];
+  return { settings: settings.with({ 'data-dir': dataDir, 'wal-dir': walDir }), notices };
+}
+
+/** Returns the directories that the setting has meant in any of the images. The first is that of release 0.6.0. */
+function candidatesFor(given: Input | undefined, name: string, { workingDir }: Container): readonly string[] {
+  const bases = ['/', workingDir, ETCD_WORKING_DIR, BITNAMI.workingDir];
+  const inBases = bases.map((base) => resolve(base, given?.text ?? `${name}.etcd`));
+  if (given === undefined) return [BITNAMI.dataDir, ETCD_WORKING_DIR, ...inBases];
+  return isOverwritten(given) ? [...inBases, BITNAMI.dataDir] : inBases;
+}
+
+/** Bitnami's scripts overwrite this variable. */
+const isOverwritten = ({ source }: Input): boolean => source.place === 'ETCD_DATA_DIR';
+
+async function look(path: string, { disk }: Container): Promise<Place> {
+  try {
+    const { kind, isUsed, hasEtcd } = await classifyDirectory(disk, { dataDir: path });
+    if (kind === 'begun') return { path, holds: 'begun' };
+    return { path, holds: hasEtcd && kind !== 'member' ? 'other' : isUsed ? 'member' : 'nothing' };
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    return { path, holds: error.code === 'NOT_DIRECTORY' ? 'nothing' : 'other' };
+  }
+}
+
+/** Keelson's store has the later writes, so it takes precedence over etcd's. */
+function chooseStore(places: readonly Place[]): string | undefined {
+  const having = (holds: Place['holds']): readonly string[] =>
+    places.filter((place) => place.holds === holds).map(({ path }) => path);
+  const [members, others] = [having('member'), having('other')];
+  if (members.length === 0 && others.length > 1)
+    throw new UsageError(
+      `${others.join(' and ')} have data: name one of them with the flag --data-dir, instead of a variable`,
+    );
+  return members[0] ?? others[0] ?? having('begun')[0];
+}
+
+async function chooseNew(given: Input | undefined, name: string, container: Container): Promise<string> {
+  const isBitnami = hasBitnamiVolume(container) || (await container.disk.exists(BITNAMI.dataDir));
+  if (given !== undefined) {
+    const isOutside = isOverwritten(given) && !resolve('/', given.text).startsWith('/bitnami');
+    return isOutside && hasBitnamiVolume(container) ? BITNAMI.dataDir : placeRelative(given.text, container);
+  }
+  if (isBitnami) return BITNAMI.dataDir;
+  return (await findExisting(`${name}.etcd`, container)) ?? ETCD_WORKING_DIR;
+}
+
+const hasBitnamiVolume = ({ isOnVolume }: Container): boolean => BITNAMI.volumes.some(isOnVolume);
+
+/** A relative path is in the image's volume, as in etcd's image, unless it exists elsewhere or is on another volume. */
+async function placeRelative(path: string, container: Container): Promise<string> {
+  if (isAbsolute(path)) return resolve(path);
+  const own = resolve(container.workingDir, path);
+  const isLost = container.workingDir === '/' && !container.isOnVolume(`/${own.split('/')[1]}`);
+  return (await findExisting(path, container)) ?? (isLost ? resolve(ETCD_WORKING_DIR, path) : own);
+}
+
+async function findExisting(path: string, { disk, workingDir }: Container): Promise<string | undefined> {
+  for (const base of [workingDir, '/', ETCD_WORKING_DIR, BITNAMI.workingDir])
+    if (await disk.exists(resolve(base, path)).catch(() => false)) return resolve(base, path);
+  return undefined;
+}
+
+function noticesOf(
+  dataDir: string,
+  facts: { readonly given: Input | undefined; readonly unused: readonly string[]; readonly container: Container },
+): readonly Notice[] {
+  const { given, unused, container } = facts;
+  const isReplaced = given !== undefined && isAbsolute(given.text) && resolve(given.text) !== dataDir;
+  const warnings = [
+    [isReplaced, "ETCD_DATA_DIR has no effect, as in Bitnami's image", {}],
+    [unused.length > 0, 'other directories have data that this member does not serve', { unused }],
+    [hasBitnamiVolume(container) && !dataDir.startsWith('/bitnami'), 'the data is not in the volume at /bitnami', {}],
+  ] as const;
+  return warnings
+    .filter(([applies]) => applies)
+    .map(([, message, fields]) => ({ level: 'warn', message, fields: { 'data-dir': dataDir, ...fields } }));
+}
+
+function thisContainer(): Container {
+  const attempt = <T>(read: () => T): T | undefined => {
+    try {
+      return read();
+    } catch {
+      return undefined;
+    }
+  };
+  const deviceOf = (path: string): number | undefined => attempt(() => statSync(path).dev);
+  // A folder of the root's own file system can be mounted too.
+  const isMountPoint = (path: string): boolean =>
+    (attempt(() => readFileSync('/proc/self/mountinfo', 'utf8')) ?? '')
+      .split('\n')
+      .some((line) => line.split(' ')[4] === path);
+  return {
+    disk: nodeDisk,
+    workingDir: attempt(() => process.cwd()) ?? '/',
+    isOnVolume: (path) => (deviceOf(path) ?? deviceOf('/')) !== deviceOf('/') || isMountPoint(path),
+  };
+}

@@ -1,0 +1,151 @@
+/**
+ * Every variable, file and default path that the start scripts of etcd's and Bitnami's images use, and its fate in
+ * Keelson's image. etcd's own variables are the member's settings. docs/reference/image-settings.md is generated from it.
+ * Sources: etcd's Dockerfile; bitnami/containers, bitnami/etcd 3.5 and 3.6: the Dockerfile, etcd-env.sh, libetcd.sh,
+ * entrypoint.sh, setup.sh, run.sh and healthcheck.sh.
+ */
+
+export const ETCD_WORKING_DIR = '/var/lib/etcd';
+export const BITNAMI = {
+  workingDir: '/opt/bitnami/etcd',
+  dataDir: '/bitnami/etcd/data',
+  volumes: ['/bitnami', '/bitnami/etcd', '/bitnami/etcd/data'],
+  /** The first that exists applies. */
+  files: ['/opt/bitnami/etcd/conf/etcd.yaml', '/opt/bitnami/etcd/conf.default/etcd.yaml'],
+  prefix: 'ETCD_CFG_',
+} as const;
+
+export type ImageRow = { readonly names: readonly string[]; readonly text: string } & (
+  | { readonly fate: 'takes effect' | 'harmless' }
+  /** `text` is the remedy. With `needsEmpty`, the variable matters only while there is no data. */
+  | { readonly fate: 'rejected'; readonly when: (value: string) => boolean; readonly needsEmpty?: true }
+);
+
+const isYes = (value: string): boolean => /^(1|yes|true)$/i.test(value);
+
+/** The variables that Bitnami's scripts replace with the content of the file in NAME_FILE, apart from the password. */
+export const FROM_FILES = [
+  ...['ETCD_NAME', 'ETCD_LOG_LEVEL', 'ETCD_LISTEN_CLIENT_URLS', 'ETCD_ADVERTISE_CLIENT_URLS', 'ETCD_LISTEN_PEER_URLS'],
+  ...['ETCD_INITIAL_ADVERTISE_PEER_URLS', 'ETCD_INITIAL_CLUSTER', 'ETCD_INITIAL_CLUSTER_STATE'],
+  ...['ETCD_INITIAL_CLUSTER_TOKEN', 'ETCD_AUTO_TLS', 'ETCD_CERT_FILE', 'ETCD_KEY_FILE', 'ETCD_TRUSTED_CA_FILE'],
+  ...['ETCD_CLIENT_CERT_AUTH', 'ETCD_PEER_AUTO_TLS', 'ETCD_EXTRA_AUTH_FLAGS', 'ALLOW_NONE_AUTHENTICATION'],
+  ...['ETCD_START_FROM_SNAPSHOT', 'ETCD_DISASTER_RECOVERY'],
+] as const;
+
+/** Variables whose NAME_FILE form is as harmless as they are. */
+const withFiles = (...names: readonly string[]): readonly string[] => names.flatMap((name) => [name, `${name}_FILE`]);
+
+export const IMAGE_VARIABLES: readonly ImageRow[] = [
+  {
+    names: [`${BITNAMI.prefix}*`],
+    fate: 'takes effect',
+    text: 'Sets the key of the configuration file with that name. An unknown key is rejected.',
+  },
+  {
+    names: FROM_FILES.map((name) => `${name}_FILE`),
+    fate: 'takes effect',
+    text: 'The file has the value of the variable without the last _FILE. A file that cannot be read is rejected.',
+  },
+  {
+    names: ['ETCD_ROOT_PASSWORD_FILE'],
+    fate: 'takes effect',
+    text: 'Enables authentication, also with a configuration file.',
+  },
+  { names: ['ETCD_EXTRA_AUTH_FLAGS'], fate: 'takes effect', text: 'Adds flags to the health check.' },
+  {
+    names: ['ETCD_ROOT_PASSWORD'],
+    fate: 'rejected',
+    when: () => true,
+    text: 'put the password in a file, and set ETCD_ROOT_PASSWORD_FILE',
+  },
+  {
+    names: ['ALLOW_NONE_AUTHENTICATION'],
+    fate: 'rejected',
+    when: (value) => !isYes(value),
+    text: 'set it to yes, or set ETCD_ROOT_PASSWORD_FILE',
+  },
+  {
+    names: ['ETCD_START_FROM_SNAPSHOT'],
+    fate: 'rejected',
+    when: isYes,
+    needsEmpty: true,
+    text: 'restore the snapshot into the empty volume with keelson snapshot restore',
+  },
+  {
+    names: ['ETCD_DISASTER_RECOVERY'],
+    fate: 'rejected',
+    when: isYes,
+    text: 'unset it, and use ETCD_BACKUP_URL and ETCD_RESTORE_TO',
+  },
+  {
+    names: withFiles(
+      'ETCD_INIT_SNAPSHOT_FILENAME',
+      'ETCD_INIT_SNAPSHOTS_DIR',
+      'ETCD_SNAPSHOTS_DIR',
+      'ETCD_SNAPSHOT_HISTORY_LIMIT',
+    ),
+    fate: 'harmless',
+    text: "They serve only the two variables above and Bitnami's snapshot.sh.",
+  },
+  {
+    names: [
+      ...withFiles('ETCD_ON_K8S', 'ETCD_CLUSTER_DOMAIN', 'ETCD_DISABLE_STORE_MEMBER_ID', 'ETCD_DISABLE_PRESTOP'),
+      ...withFiles('ETCD_PREUPGRADE_START_DELAY'),
+      ...['MY_STS_NAME', 'MY_POD_NAME'],
+    ],
+    fate: 'harmless',
+    text: 'They tell the scripts how to add and remove members. Declared members join by themselves, and never leave.',
+  },
+  {
+    names: [
+      ...[
+        'BITNAMI_ROOT_DIR',
+        'BITNAMI_VOLUME_DIR',
+        'ETCD_BASE_DIR',
+        'ETCD_VOLUME_DIR',
+        'ETCD_BIN_DIR',
+        'ETCD_CONF_DIR',
+      ],
+      ...['ETCD_DEFAULT_CONF_DIR', 'ETCD_TMP_DIR', 'ETCD_CONF_FILE', 'ETCD_NEW_MEMBERS_ENV_FILE'],
+      ...['ETCD_DAEMON_USER', 'ETCD_DAEMON_GROUP'],
+    ],
+    fate: 'harmless',
+    text: "Bitnami's scripts overwrite them, so they had no effect there either.",
+  },
+  {
+    names: ['BITNAMI_DEBUG', 'MODULE', 'ETCD_PID_FILE', ...withFiles('ETCDCTL_API')],
+    fate: 'harmless',
+    text: 'They affect only the scripts.',
+  },
+  { names: ['ETCD_ENABLE_V2'], fate: 'harmless', text: 'It causes a warning. Clients of the v2 API get an error.' },
+];
+
+export const IMAGE_PATHS: readonly ImageRow[] = [
+  { names: BITNAMI.files, fate: 'takes effect', text: 'The first that exists is read as a configuration file.' },
+  {
+    names: BITNAMI.volumes,
+    fate: 'takes effect',
+    text: `With a volume at one of them, a new store is in ${BITNAMI.dataDir}.`,
+  },
+  {
+    names: [ETCD_WORKING_DIR, '/', BITNAMI.workingDir],
+    fate: 'takes effect',
+    text: 'The working directories of the images. NAME.etcd and a relative data directory are sought in each.',
+  },
+  {
+    names: ['/opt/bitnami/scripts/etcd/healthcheck.sh'],
+    fate: 'takes effect',
+    text: 'Checks the health of the member.',
+  },
+  {
+    names: ['entrypoint.sh', 'run.sh', 'setup.sh', 'snapshot.sh', 'prestop.sh', 'preupgrade.sh'],
+    fate: 'rejected',
+    when: () => true,
+    text: 'the image lacks these scripts, so the runtime names the missing one; use the command etcd',
+  },
+  {
+    names: ['/snapshots', '/init-snapshot', `${BITNAMI.dataDir}/new_member_envs`, `${BITNAMI.dataDir}/member_id`],
+    fate: 'harmless',
+    text: 'They are neither read nor changed.',
+  },
+];
