@@ -20,7 +20,9 @@ import { isMarkedRemoved } from '../../member/start/removed.ts';
 import { finishRestore, RESTORING } from '../../member/start/restored-directory.ts';
 import { countStoredRows } from '../../member/start/stored-rows.ts';
 import { settleWalPlace, walPath } from '../../member/start/wal-place.ts';
+import { openCommand } from '../../proto/command.ts';
 import { openWal, walExists } from '../../storage/wal/open.ts';
+import { WalError } from '../../storage/wal/wal-error.ts';
 import type { Directory } from './decide.ts';
 
 export const REMOVED = 'this member was removed from its cluster';
@@ -75,20 +77,38 @@ export function prepareToJoin(
   const { disk } = io;
   const { dataDir } = config;
   return whileLocked(disk, config, async () => {
-    const revisions = await countStoredRows(io, dataDir, { space: 'revision', limit: 1 });
+    const hasKeys = await findKeys(io, config);
     const entries = await scanDirectory(disk, dataDir);
     const earlier = entries.filter(({ name, own }) => isAsideName(name) && own.length > 0).map(({ name }) => name);
     const hasBackend = entries.some(({ name, own }) => name === 'backend' && own.length > 0);
     const hasFiles = hasBackend || (await walExists(disk, walPath(config)));
     const aside = await setDirectoryAside(disk, config, id);
     if (aside === undefined) return undefined;
-    if (!hasFiles || (revisions === 0 && earlier.length > 0)) {
+    if (!hasFiles || (hasKeys === false && earlier.length > 0)) {
       await removeAside(disk, config, basename(aside));
       return undefined;
     }
-    if (revisions === 1) for (const name of earlier) await removeAside(disk, config, name);
+    if (hasKeys === true) for (const name of earlier) await removeAside(disk, config, name);
     return aside;
   });
+}
+
+/** Reports whether a member has stored any key. Returns undefined if damage hides the answer. */
+async function findKeys(io: Pick<MemberIo, 'disk' | 'backends'>, config: MemberConfig): Promise<boolean | undefined> {
+  const revisions = await countStoredRows(io, config.dataDir, { space: 'revision', limit: 1 });
+  if (revisions !== 0) return revisions === undefined ? undefined : true;
+  try {
+    // The backend may lag behind the log.
+    const { wal, content } = await openWal(io.disk, walPath(config));
+    await wal.close();
+    return content.entries.some(({ type, data }) => {
+      const command = type === 'normal' ? openCommand(data) : undefined;
+      return command?.type === 'command' && (command.body.case === 'put' || command.body.case === 'txn');
+    });
+  } catch (error) {
+    if (error instanceof WalError) return undefined;
+    throw error;
+  }
 }
 
 async function whileLocked<T>(disk: Disk, config: MemberConfig, work: () => Promise<T>): Promise<T> {

@@ -154,10 +154,10 @@ async function rebuildText(error: WalError, { config, clientTls }: MemberOptions
   if (clientUrls.length > 0 || !(await isSoleMember(config, io)))
     return `${error.message} On this machine: ${rebuildCommand(config, clientUrls, tlsFlags(clientTls))}`;
   if (error.finding === undefined) return error.message;
-  return `${error.finding}. This is the only member of its cluster, so no other has its data. Keep ${config.dataDir}, and restore a backup into an empty directory (keelson snapshot restore, keelson backup restore, or --restore-to)`;
+  return `${error.finding}. This is the only member of its cluster, so no other has its data. Keep ${config.dataDir}, and restore a backup into an empty directory (keelson snapshot restore, keelson backup restore, or --restore-to). If you have just added members, instead start them, name them in --initial-cluster, and try again`;
 }
 
-/** The stored members decide, because a cluster may have grown since --initial-cluster was written. */
+/** The stored members decide, because --initial-cluster may be outdated. They may lack the latest additions. */
 async function isSoleMember(config: MemberConfig, io: MemberIo): Promise<boolean> {
   const lock = await lockDirectories(io.disk, config);
   const count = countStoredRows(io, config.dataDir, { space: 'member', limit: 2 });

@@ -27,13 +27,14 @@ export async function checkOwnPeerUrls(member: Member, ready: Promise<void>, log
     if (entry !== undefined) logger.warn({ reason: describeOutdated(entry, urls) + more }, 'outdated peer URL');
   };
   const report = (): void => {
+    if (!member.isRunning) return;
     warn(outdated(), WITHOUT_QUORUM);
     cancel = clock.after(REPORT.everyMs, report);
   };
-  let cancel = outdated() === undefined ? undefined : clock.after(REPORT.firstMs, report);
+  let cancel = clock.after(REPORT.firstMs, report);
   await Promise.race([ready, member.ended]);
-  cancel?.();
-  if (!member.isRunning || outdated() === undefined) return;
+  cancel();
+  if (!member.isRunning) return;
   try {
     // The log may have an update that is not applied yet.
     await member.readBarrier(member.deadline());

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import type { Index, Term } from '../../base/brand.ts';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { createMemoryDisk } from '../../io/memory/disk.ts';
@@ -14,6 +15,8 @@ import { listIfFolder, removeDirectory, scanDirectory } from '../../member/start
 import { markSeceded } from '../../member/start/removed.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import { openMember } from '../../member/start/startup.ts';
+import { encodeLogCommand } from '../../proto/command.ts';
+import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { clearEmptyDirectory, inspectDirectory, prepareToJoin } from '../../server/declared/directory.ts';
 import { assertNotForeign, pathsOf } from '../../server/master/state/directory.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
@@ -39,13 +42,16 @@ const CONFIG: MemberConfig = {
 const createIo = (): MemberIo => ({ ...realIo(), disk: createMemoryDisk(), backends: new MemoryBackends() });
 
 /** Creates a member's files as its first start does. */
-async function createMember(io: MemberIo, state: 'unfounded' | 'keyless' | 'full'): Promise<void> {
+async function createMember(io: MemberIo, state: 'unfounded' | 'keyless' | 'logged' | 'full'): Promise<void> {
   await io.disk.makeDirectory(DIR);
   await io.disk.removeTree(join(DIR, 'REJOIN'));
   await io.backends.remove(join(DIR, 'backend', '1'));
   const { wal, backends } = await openMember(CONFIG, io, { clock: io.clock, synced: () => undefined });
   const row = { op: 'put', space: 'revision', key: new Uint8Array(17).fill(1), value: utf8Bytes('value') } as const;
   if (state === 'full') await backends.backend.write([row], { sync: true });
+  const data = encodeLogCommand(1n, { case: 'put', put: EMPTY_PUT_REQUEST });
+  const entry = { index: 2 as Index, term: 1 as Term, type: 'normal', data } as const;
+  if (state === 'logged') await wal.append({ entries: [entry] }, { sync: true });
   await Promise.all([wal.close(), backends.close()]);
   if (state !== 'unfounded') await keepFounding(io.disk, DIR, NO_RECORD);
 }
@@ -165,5 +171,7 @@ test('data that was set aside is replaced only by other data with keys', async (
   assert.deepEqual(await rejoin(4n), ['damaged-1', 'damaged-2']);
   await createMember(io, 'full');
   assert.deepEqual(await rejoin(5n), ['damaged-3']);
+  await createMember(io, 'logged');
+  assert.deepEqual(await rejoin(6n), ['damaged-1']);
   assert.deepEqual(await inspectDirectory(io.disk, CONFIG), { type: 'member' });
 });
