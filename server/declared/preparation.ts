@@ -10,6 +10,7 @@ import { statusOf } from '../../etcd-client/status.ts';
 import { sleep } from '../../io/timers.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { hex } from '../../member/peers/hello.ts';
+import { prepareDirectory } from '../../member/start/data-directory.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { addLearner, removeById } from '../membership/changes.ts';
 import { type BeginningSources, type PlannedBeginning, planBeginning } from './beginning.ts';
@@ -129,6 +130,8 @@ export class Preparation {
     const { io, logger } = this.#options;
     const access = { cluster: clusterAt(io, url), clock: io.clock };
     const peerURLs = config.advertisePeerUrls;
+    // Files may have appeared during the wait. They must stop the join before it changes the cluster.
+    await prepareDirectory(io.disk, config);
     const old = members.filter((member) => isEntryOf(member, peerURLs));
     for (const { ID } of old) await removeById(access, ID);
     const { member } = await (isPatient
