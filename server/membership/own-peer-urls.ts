@@ -51,4 +51,4 @@ export async function checkOwnPeerUrls(member: Member, ready: Promise<void>, log
 }
 
 const WITHOUT_QUORUM =
-  '. That needs a quorum. If a majority has moved, keep all data, and first make the old URLs reach the members again. If that is impossible, start the member with the newest data once with --force-new-cluster (or --recover-at), and let the others join it';
+  '. Run it against the other members, which need a quorum. If most members have moved, keep their data, and make the old URLs reach them until they are updated. Only if that is impossible, start the one with the newest data once with --force-new-cluster, and let the others join it';
