@@ -184,6 +184,18 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
     assert.match(running.errors(), /the data of this master, \S+, is missing/);
   });
 
+  it('a sole master without its log or store is advised to restore, not to rebuild', async () => {
+    for (const [lost, code] of [
+      ['store/wal', 5],
+      ['store', 1],
+    ] as const) {
+      await rm(join(master.dataDir, lost), { recursive: true, force: true });
+      const running = master.launch();
+      assert.deepEqual(await once(running.child, 'close'), [code, null]);
+      assert.match(running.errors(), /^keelson: (?!.*rebuild).*This is the only master.*restore a backup/m);
+    }
+  });
+
   it('a signal ends a start that is waiting for its cluster', async () => {
     const nobody = `https://127.0.0.1:${await freePorts(1)}`;
     master = await Machine.onLoopback(at('joiner'));

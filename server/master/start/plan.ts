@@ -33,6 +33,7 @@ import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
 import { applyChanges, type ClusterSettings } from '../state/settings/values.ts';
 import { caHashOf, type JoinToken } from '../state/token.ts';
 import { assertNotPartial, assertNotRestoring } from './file-check.ts';
+import { adviseSoleMaster, rebuildCommand } from './lost-store.ts';
 import { findListedAddress, findOwnAddress, planMove } from './move.ts';
 
 /** The command line of a master. */
@@ -213,11 +214,14 @@ async function planRestart(
     );
   if (settings.get('secrets-encryption') && isOnEtcd(known.adoption)) throw createAdoptionError('--secrets-encryption');
   if (token?.caHash !== known.tokenCaHash) assertSameCluster(machine, token);
-  if (!hasStore(machine) && (known.state === 'member' || known.state === 'promoting'))
-    throw new UsageError(
-      `--data-dir: the data of this master, ${machine.store}, is missing. Put it back; or run keelson cluster rebuild --data-dir ${machine.root}`,
-      { isTransient: true, action: 'rebuild' },
-    );
+  if (!hasStore(machine) && (known.state === 'member' || known.state === 'promoting')) {
+    const sole = adviseSoleMaster(machine, known);
+    const remedy = sole === undefined ? `; or run ${rebuildCommand(machine)}` : ` if you can. ${sole.text}`;
+    throw new UsageError(`--data-dir: the data of this master, ${machine.store}, is missing. Put it back${remedy}`, {
+      isTransient: true,
+      action: sole?.action ?? 'rebuild',
+    });
+  }
   const address =
     givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(machine, known, urls) : known.address);
   const to = addressesOf(settings, address, known);

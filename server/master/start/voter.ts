@@ -26,6 +26,7 @@ import { type Master, updateRecord } from '../state/master.ts';
 import { masterReserve } from '../state/reserve.ts';
 import { readCopy } from '../state/settings/copy.ts';
 import { connectTo } from '../state/store-client.ts';
+import { adviseSoleMaster, rebuildCommand } from './lost-store.ts';
 import { namesOf } from './plan.ts';
 
 /** Runs a master's member. */
@@ -134,10 +135,8 @@ async function isOtherGeneration(master: Master, clientUrls: readonly string[]):
 const adviseJoining = ({ root }: MasterMachine): string =>
   `move ${root} away and start this machine with --join and a new token from keelson token create`;
 
-const rebuildCommand = ({ root }: MasterMachine): string => `keelson cluster rebuild --data-dir ${root}`;
-
 /** Replaces an error's advice for a standalone member with advice for a master. */
-function explain({ machine }: Master, error: unknown): never {
+function explain({ machine, record }: Master, error: unknown): never {
   if (error instanceof ExitError && error.code === EXIT.removed)
     throw new ExitError(
       EXIT.removed,
@@ -145,6 +144,9 @@ function explain({ machine }: Master, error: unknown): never {
       { action: 'rejoin' },
     );
   if (error instanceof ExitError && error.cause instanceof WalError) {
+    const { finding = error.cause.message } = error.cause;
+    const sole = adviseSoleMaster(machine, record);
+    if (sole !== undefined) throw new ExitError(EXIT.corrupt, `${finding}. ${sole.text}`, { action: sole.action });
     throw new ExitError(EXIT.corrupt, `${error.cause.message} On this machine: ${rebuildCommand(machine)}`, {
       action: 'rebuild',
     });
