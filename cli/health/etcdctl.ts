@@ -94,7 +94,9 @@ async function report(options: KvClientOptions, timeoutMs: number): Promise<bool
     process.stdout.write(`${options.endpoints[0]} is healthy: successfully committed proposal: took = ${took}\n`);
     return true;
   } catch (error) {
-    const reason = error instanceof StoreError ? statusOf(error).text : messageOf(error);
+    // etcd's text for a failed connection would hide its cause, such as a closed port or a rejected certificate.
+    const hasStatus = error instanceof StoreError && error.code !== 'TIMEOUT_CONNECTION_LOST';
+    const reason = hasStatus ? statusOf(error).text : messageOf(error);
     process.stderr.write(`${options.endpoints[0]} is unhealthy: failed to commit proposal: ${reason}\n`);
     return false;
   }

@@ -37,6 +37,12 @@ export function findOwnMember(environment: NodeJS.ProcessEnv, files?: FileReader
     flags.set('user', `root:${password.replace(/[\r\n]+$/, '')}`);
   }
   const extra = image?.environment['ETCD_EXTRA_AUTH_FLAGS'] ?? '';
+  // Bitnami's check connects to the advertised URL, so that is the name which the certificate is known to have.
+  const advertised = image?.inputs.some(({ name }) => name === 'advertise-client-urls')
+    ? settings.get('advertise-client-urls')[0]
+    : undefined;
+  if (extra.includes('--cacert') && advertised?.startsWith('https:') && !isWildcard(advertised))
+    flags.set('endpoints', advertised);
   return { flags, extra: extra.split(/[\s,;]+/).filter(Boolean) };
 }
 

@@ -195,5 +195,7 @@ test('the health checks take TLS and a user, from flags and from variables', asy
   const { code, stderr } = await runIn(container, [...check, '--user=root:wrong', '--dial-timeout=1m']);
   assert.match(stderr, /is unhealthy: .*authentication failed/);
   assert.equal(code, 1);
+  const unnamed = await runIn(configured, [...HEALTH, '--cacert', `${ca}`]);
+  assert.match(unnamed.stderr, /is unhealthy: .*certificate/);
   await member.stop('SIGKILL');
 });
