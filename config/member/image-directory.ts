@@ -9,6 +9,7 @@ import type { Notice } from '../settings-file.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Input } from '../values.ts';
 import { assertSupported } from './image-sources.ts';
+import { findStrayStores } from './image-strays.ts';
 import { BITNAMI, ETCD_WORKING_DIR } from './image-table.ts';
 import type { LoadedSettings, MemberSources } from './sources.ts';
 
@@ -16,6 +17,8 @@ import type { LoadedSettings, MemberSources } from './sources.ts';
 export interface Container {
   readonly disk: Disk;
   readonly workingDir: string;
+  /** The mount points, apart from the root and the kernel's file systems. */
+  readonly volumes: readonly string[];
   /** Reports whether a path is on another mount than the root. */
   isOnVolume(path: string): boolean;
 }
@@ -38,15 +41,18 @@ export async function withImageDirectory(sources: MemberSources, container = thi
   const places = await Promise.all([...new Set([...paths, BITNAMI.dataDir])].map((path) => look(path, container)));
   const found = chooseStore(places.filter(({ path }) => paths.includes(path)));
   const strays = places.filter(({ path, holds }) => path !== found && (holds === 'other' || holds === 'member'));
-  if (found === undefined && strays.length > 0)
+  const dataDir = found ?? (await chooseNew(given, settings.get('name'), container));
+  const isNamed = given !== undefined && dataDir !== BITNAMI.dataDir;
+  const nearby = await findStrayStores(dataDir, { ...container, isNamed });
+  const unused = [...new Set([...strays.map(({ path }) => path), ...nearby])];
+  // With a point to restore, no empty store is founded, and the damaged one may stay mounted.
+  if (found === undefined && unused.length > 0 && !settings.given('restore-to'))
     throw new UsageError(
-      `--data-dir: ${given?.text} has no data, but ${BITNAMI.dataDir} has: name that directory, or unmount it`,
+      `--data-dir: ${dataDir} has no data, but ${unused[0]} has: make that the data directory, or move its data out of the container`,
     );
   if (found === undefined) assertSupported(image.environment, { isEmpty: true });
-  const dataDir = found ?? (await chooseNew(given, settings.get('name'), container));
   const log = image.inputs.findLast(({ name }) => name === 'wal-dir');
   const walDir = log && (await placeRelative(log.text, container));
-  const unused = strays.map(({ path }) => path);
   const notices = [...sources.notices, ...noticesOf(dataDir, { given, unused, container })];
   return { settings: settings.with({ 'data-dir': dataDir, 'wal-dir': walDir }), notices };
 }
@@ -105,9 +111,14 @@ async function placeRelative(path: string, container: Container): Promise<string
   return (await findExisting(path, container)) ?? (isLost ? resolve(ETCD_WORKING_DIR, path) : own);
 }
 
-async function findExisting(path: string, { disk, workingDir }: Container): Promise<string | undefined> {
-  for (const base of [workingDir, '/', ETCD_WORKING_DIR, BITNAMI.workingDir])
-    if (await disk.exists(resolve(base, path)).catch(() => false)) return resolve(base, path);
+/** Skips the image's own empty folders, such as /data, which are lost with the container unless a volume is there. */
+async function findExisting(path: string, { disk, workingDir, isOnVolume }: Container): Promise<string | undefined> {
+  for (const base of [workingDir, '/', ETCD_WORKING_DIR, BITNAMI.workingDir]) {
+    const each = resolve(base, path);
+    const names = await disk.list(each).catch(() => undefined);
+    const exists = await disk.exists(each).catch(() => false);
+    if (exists && (names?.length !== 0 || isOnVolume(each))) return each;
+  }
   return undefined;
 }
 
@@ -137,13 +148,14 @@ function thisContainer(): Container {
   };
   const deviceOf = (path: string): number | undefined => attempt(() => statSync(path).dev);
   // A folder of the root's own file system can be mounted too.
-  const isMountPoint = (path: string): boolean =>
-    (attempt(() => readFileSync('/proc/self/mountinfo', 'utf8')) ?? '')
-      .split('\n')
-      .some((line) => line.split(' ')[4] === path);
+  const volumes = (attempt(() => readFileSync('/proc/self/mountinfo', 'utf8')) ?? '')
+    .split('\n')
+    .flatMap((line) => line.split(' ')[4] ?? [])
+    .filter((path) => !/^\/($|(proc|sys|dev)(\/|$))/.test(path));
   return {
     disk: nodeDisk,
     workingDir: attempt(() => process.cwd()) ?? '/',
-    isOnVolume: (path) => (deviceOf(path) ?? deviceOf('/')) !== deviceOf('/') || isMountPoint(path),
+    volumes,
+    isOnVolume: (path) => (deviceOf(path) ?? deviceOf('/')) !== deviceOf('/') || volumes.includes(path),
   };
 }

@@ -4,7 +4,7 @@ import type { FileReader } from '../../io/interfaces.ts';
 import { readText } from '../files.ts';
 import { boolOf } from '../flag.ts';
 import { rowOf } from '../setting.ts';
-import { type FileSettings, readSettingsFile } from '../settings-file.ts';
+import { type FileSettings, type Notice, readSettingsFile } from '../settings-file.ts';
 import { MEMBER_SETTINGS } from '../table/member.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Input } from '../values.ts';
@@ -59,6 +59,14 @@ export function readBitnamiConfiguration(environment: Environment, files: FileRe
     inputs: [...inputs.filter(({ name }) => !variables.some((each) => each.name === name)), ...variables],
     notices: [{ level: 'info', message: 'loaded server configuration', fields: { path } }, ...notices],
   };
+}
+
+/** Warns about mounted files that look like a configuration, but are not `configFile`. */
+export function warnOfUnreadFiles(configFile: string | undefined, files: FileReader): readonly Notice[] {
+  const message = `the configuration file is not read: mount it at ${BITNAMI.files[0]}, or set ETCD_CONFIG_FILE`;
+  return BITNAMI.unreadFiles
+    .filter((path) => path !== configFile && files.exists(path))
+    .map((path) => ({ level: 'warn', message, fields: { path } }));
 }
 
 /** Source: libetcd.sh, etcd_setup_from_environment_variables. */

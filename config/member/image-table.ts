@@ -12,6 +12,12 @@ export const BITNAMI = {
   volumes: ['/bitnami', '/bitnami/etcd', '/bitnami/etcd/data'],
   /** The first that exists applies. */
   files: ['/opt/bitnami/etcd/conf/etcd.yaml', '/opt/bitnami/etcd/conf.default/etcd.yaml'],
+  /** Bitnami's manual and chart have mounted configuration files here, although its scripts do not read them. */
+  unreadFiles: [
+    '/opt/bitnami/etcd/conf/etcd.conf.yml',
+    '/opt/bitnami/etcd/conf/etcd.yml',
+    '/opt/bitnami/Etcd/conf/etcd.conf.yml',
+  ],
   prefix: 'ETCD_CFG_',
 } as const;
 
@@ -122,6 +128,11 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
 
 export const IMAGE_PATHS: readonly ImageRow[] = [
   { names: BITNAMI.files, fate: 'takes effect', text: 'The first that exists is read as a configuration file.' },
+  {
+    names: BITNAMI.unreadFiles,
+    fate: 'harmless',
+    text: "As in Bitnami's image, they are read only as --config-file. Otherwise they cause a warning.",
+  },
   {
     names: BITNAMI.volumes,
     fate: 'takes effect',

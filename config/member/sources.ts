@@ -15,6 +15,7 @@ import {
   isInImage,
   joinSources,
   readBitnamiConfiguration,
+  warnOfUnreadFiles,
   withFileVariables,
 } from './image-sources.ts';
 
@@ -53,13 +54,19 @@ function loadInImage(given: Given, environment: Environment, files: FileReader):
   const { inputs, notices } = withoutV2([password, configured ?? []].flat().reduce(joinSources, own));
   return {
     settings: withImageDefaults(parse(inputs), { isConfigured: configured !== undefined }),
-    notices: notices.filter(({ fields }) => !isImageVariable(String(fields['environment-variable']))),
+    notices: [
+      ...notices.filter(({ fields }) => !isImageVariable(String(fields['environment-variable']))),
+      ...warnOfUnreadFiles(configFileOf(given, environment), files),
+    ],
     image: { inputs, environment },
   };
 }
 
+const configFileOf = (given: Given, environment: Environment): string | undefined =>
+  given.get('config-file') ?? environment['ETCD_CONFIG_FILE'];
+
 function readSources(given: Given, environment: Environment): FileSettings {
-  const file = given.get('config-file') ?? environment['ETCD_CONFIG_FILE'];
+  const file = configFileOf(given, environment);
   return file ? fromFile(file) : fromCommandLine(given, environment);
 }
 

@@ -31,13 +31,13 @@ async function locate(
 ): Promise<string> {
   const disk = createMemoryDisk();
   const mounts = ['/var/lib/etcd', ...volumes];
-  for (const path of [...mounts, ...etcd.map((dir) => `${dir}/member/snap`)]) await disk.makeDirectory(path);
+  for (const path of ['/data', ...mounts, ...etcd.map((dir) => `${dir}/member/snap`)]) await disk.makeDirectory(path);
   for (const path of keelson.map((dir) => `${dir}/backend/CURRENT`)) {
     await disk.makeDirectory(dirname(path));
     await disk.writeFileAtomically(path, Buffer.from('1 apart\n'));
   }
   const flags = Object.fromEntries(Object.entries(settings).filter(([name]) => name in MEMBER_SETTINGS));
-  const container = { disk, workingDir: '/', isOnVolume: (path: string) => mounts.includes(path) };
+  const container = { disk, workingDir: '/', volumes: mounts, isOnVolume: (path: string) => mounts.includes(path) };
   return (await withImageDirectory(load(flags, settings), container)).settings.get('data-dir');
 }
 
@@ -144,6 +144,11 @@ const DIRECTORIES: readonly (readonly [Texts, Parameters<typeof locate>[1], stri
   [{ 'data-dir': 'data.etcd' }, { etcd: ['/var/lib/etcd/data.etcd'] }, '/var/lib/etcd/data.etcd'],
   [{ 'data-dir': 'data.etcd' }, { keelson: ['/data.etcd'], etcd: ['/var/lib/etcd/data.etcd'] }, '/data.etcd'],
   [{ 'data-dir': 'data/m1' }, { volumes: ['/data'] }, '/data/m1'],
+  [{ 'data-dir': 'data' }, {}, '/var/lib/etcd/data'],
+  [{ 'data-dir': 'data' }, { volumes: ['/data'] }, '/data'],
+  [{ 'data-dir': '/data/m2.etcd' }, { volumes: ['/data'], keelson: ['/data/m1.etcd'] }, '/data/m2.etcd'],
+  [{ 'data-dir': '/data', 'restore-to': 'latest' }, { keelson: ['/var/lib/etcd'] }, '/data'],
+  [{}, { volumes: ['/data'], etcd: ['/data'], keelson: ['/var/lib/etcd'] }, '/var/lib/etcd'],
   [{ ETCD_DATA_DIR: '/etcd-data' }, {}, '/etcd-data'],
   [{ ETCD_DATA_DIR: '/etcd-data' }, { volumes: ['/bitnami/etcd'] }, BITNAMI.dataDir],
   [{ ETCD_DATA_DIR: '/etcd-data' }, { etcd: [BITNAMI.dataDir] }, BITNAMI.dataDir],
@@ -155,6 +160,28 @@ test('the image finds the data where any of the images has left it, and creates 
   for (const [settings, container, expected] of DIRECTORIES)
     if (expected instanceof RegExp) await assert.rejects(locate(settings, container), expected);
     else assert.equal(await locate(settings, container), expected, JSON.stringify([settings, container]));
+});
+
+test('a store in a usual place of any volume is used or named, whatever the settings are', async () => {
+  const volumes = ['/var/lib/etcd', '/etcd', '/etcd_data', '/var/etcd', '/m1.etcd', ...BITNAMI.volumes];
+  const named = ['/other', 'other', '/etcd'].flatMap((path) => [{ 'data-dir': path }, { ETCD_DATA_DIR: path }]);
+  for (const volume of volumes)
+    for (const store of ['', '/data', '/default.etcd', '/m1.etcd'].map((folder) => `${volume}${folder}`))
+      for (const settings of [{}, { 'data-dir': `${store}/deeper` }, ...named])
+        for (const writer of ['etcd', 'keelson']) {
+          const outcome = await locate(settings, { volumes: [volume], [writer]: [store] }).catch(String);
+          const isSibling = outcome === '/var/lib/etcd/other' && store.startsWith('/var/lib/etcd/');
+          const isSafe = outcome === store || outcome.includes(`but ${store} has`) || isSibling;
+          assert.ok(isSafe, JSON.stringify({ volume, store, settings, writer, outcome }));
+        }
+});
+
+test("a configuration file that Bitnami's scripts do not read causes a warning", () => {
+  for (const path of BITNAMI.unreadFiles) {
+    const { settings, notices } = load({}, {}, { [path]: 'name: a' });
+    assert.equal(settings.has('name'), false);
+    assert.equal(notices.find(({ level }) => level === 'warn')?.fields['path'], path);
+  }
 });
 
 test("the health check takes the member's port, certificate and password", () => {
@@ -169,4 +196,6 @@ test("the health check takes the member's port, certificate and password", () =>
   const { flags, extra } = findOwnMember({ ...IMAGE, ...variables }, filesOf({ '/password': 'sesame\n' }));
   assert.deepEqual([...flags.values()], ['127.0.0.1:2479', 'true', '/a.crt', '/a.key', 'root:sesame']);
   assert.deepEqual(extra, ['--cacert', '/b.crt']);
+  const advertised = { ...IMAGE, ...variables, ETCD_ADVERTISE_CLIENT_URLS: 'https://etcd:2479' };
+  assert.equal(findOwnMember(advertised, filesOf({ '/password': 'a' })).flags.get('endpoints'), 'https://etcd:2479');
 });
