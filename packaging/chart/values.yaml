@@ -22,7 +22,7 @@ persistence:
   # Default: the cluster's default class.
   storageClass: ""
 
-# A member rejects writes before it reaches the memory limit.
+# Only the keys must fit in memory; the rest of it caches values. A member rejects writes before it reaches the limit.
 resources:
   requests:
     cpu: 100m
