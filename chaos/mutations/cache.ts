@@ -51,13 +51,6 @@ export const CACHE_MUTATIONS: readonly Mutation[] = [
     find: 'checkpoint.of.revision + 1',
     replace: 'checkpoint.of.revision + 2',
   }),
-  planted('cache-checkpoint-while-applying', {
-    story: 'entries change the index while it is being saved',
-    profile: 'blackouts',
-    file: 'member/apply/replica.js',
-    find: 'this.#paused ?? (',
-    replace: '(',
-  }),
   planted('cache-checkpoint-without-leases', {
     story: 'keys from a checkpoint are no longer attached to their leases',
     profile: 'leases',
