@@ -53,6 +53,8 @@ export type ArchiverLimits = Readonly<typeof ARCHIVER_LIMITS>;
 export const ARCHIVE_LIMITS = {
   /** The part of a process's memory for the values of a replay that needs the state machine. */
   replayCacheShare: 1 / 32,
+  /** A file is synced in steps of this size, because one large sync would stall a log on the same disk. */
+  fileSyncBytes: 32 * 1024 * 1024,
   /** A reader rejects a larger chunk instead of allocating it. */
   maxChunkBytes: 256 * MIB,
   /** The size of a chunk of a base, and of a write to the backend during a replay. */

@@ -104,12 +104,16 @@ export class FileStore implements ObjectStore {
     const file = await open(path, 'wx', 0o600);
     try {
       let pieces: Uint8Array[] = [];
-      let heldBytes = 0;
+      let [heldBytes, unsyncedBytes] = [0, 0];
       const flush = async (): Promise<void> => {
         this.#assertOpen();
         const { bytesWritten } = await file.writev(pieces);
         if (bytesWritten < heldBytes) throw new ArchiveError('UNAVAILABLE', `${this.#root}: the disk is full`);
         [pieces, heldBytes] = [[], 0];
+        unsyncedBytes += bytesWritten;
+        if (unsyncedBytes < ARCHIVE_LIMITS.fileSyncBytes) return;
+        unsyncedBytes = 0;
+        await file.datasync();
       };
       for await (const piece of content) {
         pieces.push(piece);

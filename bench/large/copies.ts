@@ -1,4 +1,6 @@
-import { rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { removeDatabase } from '../../storage/backend/remove-database.ts';
 import { KEELSON } from '../../test/kit/cluster.ts';
 import { leaderOf } from '../../test/kit/etcd.ts';
 import { run } from '../../test/kit/process.ts';
@@ -96,6 +98,8 @@ async function replace(stage: Stage, index: number, leaderUrl: string, command: 
   const { header } = await post(clientUrl, 'maintenance/status');
   await stage.groups[index]?.kill();
   await post(leaderUrl, 'cluster/member/remove', { ID: header.member_id });
+  // In a real cluster this directory is on another disk, whose deletions do not stall the other members.
+  for (const name of await readdir(`${dataDir}/backend`)) await removeDatabase(nodeDisk, `${dataDir}/backend/${name}`);
   await rm(dataDir, { recursive: true });
   await eventually('a new member', () => post(leaderUrl, 'cluster/member/add', { peerURLs: [peerUrl] }));
   await stage.start(index, [...command, '--initial-cluster-state=existing']);

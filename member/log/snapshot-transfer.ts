@@ -195,10 +195,7 @@ export class SnapshotTransfer {
     }
   }
 
-  /**
-   * Removes the snapshot file once it is idle. It is as large as the store, and is usually gone before the OS flushes
-   * it.
-   */
+  /** Removes the snapshot file once it is idle. It is as large as the store. */
   #closeWhenIdle(): void {
     if (this.#source === undefined) return;
     this.#cancelClosing = this.#options.clock.after(MEMBER_LIMITS.snapshotIdleMs, () => {

@@ -8,6 +8,8 @@ export const SNAPSHOT_LIMITS = {
   maxBlockBytes: 256 * 1024 * 1024,
   /** The sender verifies its file in pieces of this size, keeping a 4-byte checksum of each in memory. */
   pieceBytes: 64 * 1024,
+  /** A smaller file is usually removed before the system writes it, so the sender does not sync it. */
+  unsyncedBytes: 32 * 1024 * 1024,
   /** Rows read from the backend at a time. */
   scanRows: 4096,
   /** Members named in a snapshot's configuration; a cluster has a handful. */

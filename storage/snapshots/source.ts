@@ -3,6 +3,7 @@ import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import type { SnapshotMeta } from '../../raft/types.ts';
 import type { BackendOp, BackendView } from '../backend/backend.ts';
 import { KEYSPACES } from '../backend/keyspaces.ts';
+import { BACKEND_LIMITS } from '../backend/limits.ts';
 import { removeFile } from '../backend/remove-database.ts';
 import { snapshotPath } from './files.ts';
 import { encodeBlock, encodeHeader, encodeTrailer, type SnapshotHeader, sizeOfRow } from './format.ts';
@@ -28,7 +29,7 @@ export interface SnapshotSource {
  * Starts writing the snapshot at `header.meta` to a file in `dir`; followers can read it while it is written. `view`
  * must have been taken when exactly `header.meta.index` was applied, and is closed once it has been read. The file lets
  * any number of followers read any offset, and reads are verified against the checksums of the written data. It is
- * useless after this process exits, so it is never synced.
+ * useless after this process exits. Only a large one is synced, in small steps, so that it does not stall the log.
  */
 export async function openSnapshotSource(
   disk: Disk,
@@ -105,6 +106,7 @@ class FileSource implements SnapshotSource {
 
   async #writeAll(header: SnapshotHeader): Promise<void> {
     const { view, writing } = this.#parts;
+    let syncAtBytes: number = SNAPSHOT_LIMITS.unsyncedBytes;
     try {
       for await (const bytes of snapshotOf(view, header)) {
         if (this.#failure !== undefined) break;
@@ -112,6 +114,9 @@ class FileSource implements SnapshotSource {
         await writing.write(this.#writtenBytes, [bytes]);
         this.#writtenBytes += bytes.length;
         this.#wake();
+        if (this.#writtenBytes < syncAtBytes) continue;
+        syncAtBytes = this.#writtenBytes + BACKEND_LIMITS.earlySyncBytes;
+        await writing.sync();
       }
       this.#isWhole = true;
       this.#wake();
