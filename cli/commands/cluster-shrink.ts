@@ -20,6 +20,13 @@ const SHRINK_FLAGS = {
   timeout: { type: 'duration', help: 'how long to wait for a quorum that allows the removals', default: '2m' },
   'skip-stopped': { type: 'switch', help: 'succeed without a quorum if none of the members to remove runs' },
   force: { type: 'switch', help: 'succeed although undeclared members are left, which may end the quorum' },
+  'new-template': {
+    type: 'text',
+    value: 'ID',
+    help: 'first fail if restarting the members of --to, from the last to the first, would stop one that the quorum needs',
+  },
+  'old-template': { type: 'text', value: 'ID', help: 'skip that check if this equals --new-template' },
+  'skip-silent': { type: 'switch', help: 'pass that check if no member that responds is in a quorum' },
   'dry-run': { type: 'switch', help: 'print the members that would be removed' },
 } as const;
 
@@ -42,13 +49,19 @@ Example:
     if (flags.get('to') === '') throw new UsageError('--to is needed');
     const declared = clusterOf(flags.get('to'), 'to');
     const isSecure = declared.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
-    const [{ createNodeNetwork }, { shrinkCluster }] = await Promise.all([
+    const stray = (['old-template', 'skip-silent'] as const).find((name) => flags.has(name));
+    if (stray !== undefined && !flags.has('new-template')) throw new UsageError(`--${stray} needs --new-template`);
+    const [{ createNodeNetwork }, { checkRollout }, { shrinkCluster }] = await Promise.all([
       import('../../io/node/network.ts'),
+      import('../../server/declared/rollout.ts'),
       import('../../server/declared/shrink.ts'),
     ]);
-    const network = createNodeNetwork(isSecure ? { tls: await openPeerTls(flags) } : {});
+    const tls = isSecure ? await openPeerTls(flags) : undefined;
+    const io = { clock: nodeClock, network: createNodeNetwork(tls === undefined ? {} : { tls }) };
+    if (flags.has('new-template') && flags.get('new-template') !== flags.get('old-template'))
+      await checkRollout(io, { declared, timeoutMs: flags.get('timeout'), skipsSilent: flags.get('skip-silent'), say });
     await shrinkCluster(
-      { clock: nodeClock, network },
+      io,
       {
         declared,
         former: flags.has('from') ? clusterOf(flags.get('from'), 'from') : undefined,
@@ -63,8 +76,13 @@ Example:
   });
 }
 
-async function openPeerTls(flags: Flags<typeof SHRINK_FLAGS>): Promise<TlsSource> {
+/** Returns undefined before the first installation has a certificate. A refused connection is seen without one. */
+async function openPeerTls(flags: Flags<typeof SHRINK_FLAGS>): Promise<TlsSource | undefined> {
   if (!flags.has('cert') || !flags.has('key')) throw new UsageError('https peer URLs need --cert and --key');
+  if (flags.get('skip-stopped') && !flags.files.exists(flags.get('cert'))) {
+    say(`${flags.get('cert')} does not exist, so no running member will respond`);
+    return undefined;
+  }
   const { TlsSource } = await import('../../io/node/tls/source.ts');
   const settings = {
     certFile: flags.get('cert'),

@@ -6,6 +6,10 @@ replicas: 3
 # While it equals replicas, an upgrade also stops surplus members that it cannot remove. That may end the quorum.
 forceReplicas: 0
 
+# RollingUpdate restarts the members one at a time. With OnDelete, a Pod gets new values only when you delete it, which
+# lets you repair a member that is down before the others restart.
+updateStrategy: RollingUpdate
+
 image:
   repository: localhost/keelson
   # Default: the chart's appVersion.
@@ -120,7 +124,13 @@ antiAffinity: preferred
 affinity: {}
 topologySpreadConstraints: []
 
-# The next values also apply to the Jobs that remove members.
+# For the Pods of the Jobs that check upgrades and remove members. These override podLabels and podAnnotations, for
+# example to keep out a sidecar that would never exit.
+jobs:
+  podLabels: {}
+  podAnnotations: {}
+
+# The next values also apply to those Jobs.
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

@@ -64,12 +64,13 @@ labels:
   app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
-{{/* The metadata of a Pod, given the root context as "root" and the "component". */}}
+{{/* The metadata of a Pod, given the root context as "root", the "component" and, for a Job, its "values". */}}
 {{- define "keelson.podMetadata" -}}
 {{- $own := include "keelson.releaseLabels" .root | fromYaml }}
-{{- $_ := set $own "app.kubernetes.io/component" .component -}}
-labels: {{ merge $own .root.Values.podLabels | toJson }}
-annotations: {{ toJson .root.Values.podAnnotations }}
+{{- $_ := set $own "app.kubernetes.io/component" .component }}
+{{- $values := .values | default dict -}}
+labels: {{ merge $own ($values.podLabels | default dict) .root.Values.podLabels | toJson }}
+annotations: {{ merge dict ($values.podAnnotations | default dict) .root.Values.podAnnotations | toJson }}
 {{- end }}
 
 {{/* The fields of a Pod that members and Jobs share. */}}

@@ -2,6 +2,8 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  # The Job before the next upgrade compares it with its own.
+  template: {{ include "keelson.templateId" . | quote }}
   name: {{ include "keelson.name" . }}-declaration
   {{- include "keelson.metadata" . | nindent 2 }}
 data:

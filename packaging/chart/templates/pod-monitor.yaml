@@ -12,4 +12,9 @@ spec:
   podMetricsEndpoints:
     - port: metrics
       interval: {{ .Values.metrics.podMonitor.interval }}
+      # docs/operating/prometheus-rules.yml selects this name, and keeps each store apart by it.
+      relabelings:
+        - action: replace
+          targetLabel: job
+          replacement: {{ .Release.Namespace }}/{{ include "keelson.name" . }}
 {{- end }}

@@ -2,13 +2,17 @@
 Only these Jobs remove members. The first two do so before their Pods stop. The last is for members that were not
 running then, as after replicas=0 or an uninstall. "pods" is the number of Pods that may exist. A rollback runs the Job
 that was rendered earlier, and Argo CD cannot look anything up, so both ask as many as the schema allows.
+
+The Job before an upgrade also checks the rolling update. It starts while the ConfigMap still has the old template's ID,
+so that needs no lookup either.
 */}}
 {{- $most := 9 }}
 {{- $existing := $most }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) }}
   {{- $existing = max .spec.replicas (dig "status" "replicas" 0 .) $.Values.replicas }}
 {{- end }}
-{{- $upgrade := dict "hooks" "pre-upgrade" "flag" "--skip-stopped" "pods" $existing }}
+{{- $template := include "keelson.templateId" . }}
+{{- $upgrade := dict "hooks" "pre-upgrade" "flag" "--skip-stopped" "pods" $existing "template" $template }}
 {{- $rollback := dict "hooks" "pre-rollback" "flag" "--skip-stopped" "pods" $most }}
 {{- $after := dict "hooks" "post-install,post-upgrade,post-rollback" "flag" "--wait=2m" "pods" .Values.replicas }}
 {{- if .Values.replicas }}
@@ -22,13 +26,19 @@ metadata:
   annotations:
     helm.sh/hook: {{ $job.hooks }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- if eq $suffix "pre-shrink" }}
+    # Argo CD runs it before the first sync too. Unlike PreSync, a wave lets the Job's ServiceAccount come earlier.
+    argocd.argoproj.io/hook: Sync
+    argocd.argoproj.io/sync-wave: "-1"
+    {{- end }}
 spec:
   backoffLimit: 1
   # A Job that Helm has given up must not remove members much later.
   activeDeadlineSeconds: 600
   template:
     metadata:
-      {{- include "keelson.podMetadata" (dict "root" $ "component" "shrink") | nindent 6 }}
+      {{- include "keelson.podMetadata" (dict "root" $ "component" "shrink" "values" $.Values.jobs) | nindent 6 }}
     spec:
       {{- include "keelson.podSpec" $ | nindent 6 }}
       restartPolicy: Never
@@ -48,9 +58,22 @@ spec:
             {{- if and (ne $suffix "pre-rollback") (eq (int $.Values.forceReplicas) (int $.Values.replicas)) }}
             - --force
             {{- end }}
+            {{- with $job.template }}
+            - --new-template={{ . }}
+            - --old-template=$(OLD_TEMPLATE)
+            {{- if or $.Values.recoverAt $.Values.restore.to }}
+            - --skip-silent
+            {{- end }}
+            {{- end }}
             - --cacert=/etc/keelson/peer/ca.crt
             - --cert=/etc/keelson/peer/tls.crt
             - --key=/etc/keelson/peer/tls.key
+          {{- if $job.template }}
+          env:
+            - name: OLD_TEMPLATE
+              valueFrom:
+                configMapKeyRef: {name: {{ include "keelson.name" $ }}-declaration, key: template, optional: true}
+          {{- end }}
           resources:
             requests: {cpu: 50m, memory: 128Mi}
             limits: {memory: 256Mi}
@@ -58,6 +81,8 @@ spec:
             - {name: peer, mountPath: /etc/keelson/peer, readOnly: true}
       volumes:
         - name: peer
-          secret: {secretName: {{ include "keelson.peerSecret" $ | quote }}}
+          secret:
+            secretName: {{ include "keelson.peerSecret" $ | quote }}
+            optional: {{ eq $suffix "pre-shrink" }}
 {{- end }}
 {{- end }}

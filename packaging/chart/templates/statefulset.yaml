@@ -1,27 +1,4 @@
 {{- $name := include "keelson.name" . }}
-{{- $selector := dict "matchLabels" (include "keelson.memberLabels" . | fromYaml) }}
-{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
-{{- $required := dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term) }}
-{{- $preferred := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)) }}
-{{- $affinity := deepCopy .Values.affinity }}
-{{- if not (hasKey $affinity "podAntiAffinity") }}
-  {{- $_ := set $affinity "podAntiAffinity" (eq .Values.antiAffinity "required" | ternary $required $preferred) }}
-{{- end }}
-
-{{- /* The Secrets, by their folders in /etc/keelson. */}}
-{{- $secrets := dict "peer" (dict "secretName" (include "keelson.peerSecret" .)) }}
-{{- if .Values.tls.client.enabled }}
-  {{- $_ := set $secrets "server" (dict "secretName" (include "keelson.serverSecret" .)) }}
-{{- end }}
-{{- with .Values.auth }}
-  {{- if .enabled }}
-    {{- $item := dict "key" (empty .existingSecret | ternary "password" .passwordKey) "path" "password" }}
-    {{- $_ := set $secrets "root" (dict "secretName" (include "keelson.rootSecret" $) "items" (list $item)) }}
-  {{- end }}
-{{- end }}
-{{- with .Values.backup.keySecret }}
-  {{- $_ := set $secrets "backup" (dict "secretName" . "items" (list (dict "key" "key" "path" "key"))) }}
-{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -34,82 +11,21 @@ metadata:
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-members
-  # No member is ready before a majority runs. An update still replaces one Pod at a time.
+  # No member is ready before a majority runs. An update replaces one Pod at a time, but ignores whether those with lower
+  # numbers are ready, so a Job checks that first.
   podManagementPolicy: Parallel
+  {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- else }}
+  # Without a partition, a deleted Pod would return with its old template.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
+  {{- end }}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
-  selector: {{ toJson $selector }}
+  selector:
+    matchLabels:
+      {{- include "keelson.memberLabels" . | nindent 6 }}
   template:
-    metadata:
-      {{- include "keelson.podMetadata" (dict "root" . "component" "member") | nindent 6 }}
-    spec:
-      {{- include "keelson.podSpec" . | nindent 6 }}
-      affinity: {{ toJson $affinity }}
-      {{- with .Values.topologySpreadConstraints }}
-      topologySpreadConstraints: {{ toJson . }}
-      {{- end }}
-      containers:
-        - name: member
-          {{- include "keelson.container" . | nindent 10 }}
-          command: [etcd]
-          args:
-            {{- include "keelson.flags" . | trim | nindent 12 }}
-          env:
-            - name: POD_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            {{- range .Values.extraEnv }}
-            - {{ toJson . }}
-            {{- end }}
-          {{- with .Values.backup.credentialsSecret }}
-          envFrom:
-            - secretRef: {name: {{ quote . }}}
-          {{- end }}
-          ports:
-            - {name: client, containerPort: 2379}
-            - {name: peer, containerPort: 2380}
-            - {name: metrics, containerPort: 2381}
-          # A member that waits for the others is alive. One that loads much data gets half an hour.
-          startupProbe:
-            httpGet: {path: /livez, port: metrics}
-            periodSeconds: 2
-            timeoutSeconds: 10
-            failureThreshold: 900
-          livenessProbe:
-            httpGet: {path: /livez, port: metrics}
-            periodSeconds: 10
-            timeoutSeconds: 10
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 3
-          resources: {{ .Values.resources | default dict | toJson }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/etcd}
-            - {name: declaration, mountPath: /etc/keelson/declaration, readOnly: true}
-            {{- range $folder, $_ := $secrets }}
-            - {name: {{ $folder }}, mountPath: /etc/keelson/{{ $folder }}, readOnly: true}
-            {{- end }}
-            {{- if .Values.backup.existingClaim }}
-            - {name: archive, mountPath: /var/lib/backup}
-            {{- end }}
-            {{- range .Values.extraVolumeMounts }}
-            - {{ toJson . }}
-            {{- end }}
-      volumes:
-        - name: declaration
-          configMap: {name: {{ $name }}-declaration}
-        {{- range $folder, $secret := $secrets }}
-        - name: {{ $folder }}
-          secret: {{ toJson $secret }}
-        {{- end }}
-        {{- with .Values.backup.existingClaim }}
-        - name: archive
-          persistentVolumeClaim: {claimName: {{ quote . }}}
-        {{- end }}
-        {{- range .Values.extraVolumes }}
-        - {{ toJson . }}
-        {{- end }}
+    {{- include "keelson.memberTemplate" . | trim | nindent 4 }}
   # This template is immutable, so it has no label with a version.
   volumeClaimTemplates:
     - apiVersion: v1
