@@ -20,7 +20,9 @@ export async function runDeclaredMember(
   logger: Logger,
   io: Partial<MemberIo> = {},
 ): Promise<Pick<OpenMember, 'ready' | 'ended' | 'close'>> {
-  const { backup, declared } = options;
+  const { declared } = options;
+  // The member archives to the place with which its cluster began.
+  let { backup } = options;
   const config = withDeclaration({ config: options.config, readDeclaration: declared.read });
   const surroundings = await prepareMember({ ...options, config }, logger, io);
   const probes = new Probes(options, surroundings);
@@ -30,7 +32,7 @@ export async function runDeclaredMember(
     onReady = resolve;
   });
   const open = async (chosen: MemberConfig): Promise<Run> => {
-    const own = { ...options, config: chosen };
+    const own = { ...options, config: chosen, backup };
     const opened = await openWithMetrics(own, surroundings);
     let serving: Promise<Pick<OpenMember, 'close'>> = Promise.resolve(opened);
     return {
@@ -51,6 +53,10 @@ export async function runDeclaredMember(
   const supervised = superviseMember({
     config: options.config,
     backup,
+    readBackup: () => {
+      if (declared.readBackup !== undefined) backup = declared.readBackup();
+      return backup;
+    },
     io: surroundings.io,
     host: { openArchive },
     logger,

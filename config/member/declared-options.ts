@@ -5,6 +5,7 @@ import { TimeError } from '../../backup/time-error.ts';
 import type { InitialMember, MemberConfig } from '../../member/config.ts';
 import { TOKEN_LIMITS } from '../../member/limits.ts';
 import { restorePoint } from '../backup-command-options.ts';
+import { type ArchiveSettings, backupSettings } from '../backup-options.ts';
 import { readText } from '../files.ts';
 import type { Settings } from '../settings.ts';
 import { suggestion } from '../suggest.ts';
@@ -30,12 +31,16 @@ export interface DeclaredRestore {
 export interface DeclaredOptions {
   /** Returns the current declaration. Errors: UsageError. */
   readonly read: () => Declaration;
+  /** Returns the current archive, if --backup-settings-file names it. Errors: UsageError. */
+  readonly readBackup: (() => ArchiveSettings | undefined) | undefined;
   readonly rootPassword: string | undefined;
 }
 
 const FILE_KEYS = ['initial-cluster', 'restore-to', 'restore-from-timeline', 'recover-at'] as const;
+const BACKUP_KEYS = ['backup-url', 'backup-key-file', 'backup-keep-all', 'backup-keep-daily', 'backup-keep-monthly'];
 const DEPENDENTS = [
   'declaration-file',
+  'backup-settings-file',
   'restore-to',
   'restore-from-timeline',
   'recover-at',
@@ -53,9 +58,10 @@ export function declaredOptions(settings: Settings, config: MemberConfig): Decla
     return undefined;
   }
   const rootPassword = settings.has('root-password-file') ? readPassword(settings) : undefined;
+  const readBackup = settings.has('backup-settings-file') ? () => readBackupFile(settings) : undefined;
   if (!settings.has('declaration-file')) {
     const declaration = declarationOf(settings, config.initialCluster);
-    return { read: () => declaration, rootPassword };
+    return { read: () => declaration, readBackup, rootPassword };
   }
   const repeated = FILE_KEYS.find((name) => settings.has(name));
   if (repeated !== undefined)
@@ -63,23 +69,48 @@ export function declaredOptions(settings: Settings, config: MemberConfig): Decla
   const read = (): Declaration => readDeclaration(settings);
   // A member with data does not need the declaration, so a mistake in it must not stop a rolling restart.
   if (!settings.files.exists(join(config.dataDir, 'FORMAT'))) read();
-  return { read, rootPassword };
+  return { read, readBackup, rootPassword };
+}
+
+/**
+ * Returns the archive with which a member starts. One that has started before keeps to its flags, which suit its mounts,
+ * so a mistake in the file cannot stop it. Errors: UsageError.
+ */
+export function backupAtStart(settings: Settings, { dataDir }: MemberConfig): ArchiveSettings | undefined {
+  const usesFile = settings.has('backup-settings-file') && !settings.files.exists(join(dataDir, 'FORMAT'));
+  return usesFile ? readBackupFile(settings) : backupSettings(settings, process.env);
+}
+
+/** A rollback to a chart without that file removes it from running Pods. */
+function readBackupFile(base: Settings): ArchiveSettings | undefined {
+  const settings = base.files.exists(base.get('backup-settings-file'))
+    ? withFile(base.without(BACKUP_KEYS), 'backup-settings-file', BACKUP_KEYS)
+    : base;
+  return settings.check(() => backupSettings(settings, process.env));
 }
 
 function readDeclaration(base: Settings): Declaration {
-  const path = base.get('declaration-file');
-  const inputs = readYamlSettings(path, [], '--declaration-file').settings.flatMap(({ keys, value, place }) => {
-    const name = keys.join('.');
-    if (!FILE_KEYS.some((key) => key === name))
-      throw new UsageError(`--declaration-file: ${place}: unknown setting "${name}"${suggestion(name, FILE_KEYS)}`);
-    if (value.type !== 'scalar') throw new UsageError(`--declaration-file: ${place}: "${name}" must be one value`);
-    const text = isYamlNull(value) ? '' : String(typeof value.value === 'string' ? value.value : value.source).trim();
-    return text === '' ? [] : [{ name, text, source: { kind: 'file', place } as const }];
-  });
-  const settings = base.withInputs(inputs);
+  const settings = withFile(base, 'declaration-file', FILE_KEYS);
   return settings.check(() =>
     declarationOf(settings, settings.has('initial-cluster') ? clusterOf(settings.get('initial-cluster')) : []),
   );
+}
+
+/** Adds the settings in the file that `flag` names. Empty values are omitted. */
+function withFile(
+  base: Settings,
+  flag: 'declaration-file' | 'backup-settings-file',
+  known: readonly string[],
+): Settings {
+  const inputs = readYamlSettings(base.get(flag), [], `--${flag}`).settings.flatMap(({ keys, value, place }) => {
+    const name = keys.join('.');
+    if (!known.includes(name))
+      throw new UsageError(`--${flag}: ${place}: unknown setting "${name}"${suggestion(name, known)}`);
+    if (value.type !== 'scalar') throw new UsageError(`--${flag}: ${place}: "${name}" must be one value`);
+    const text = isYamlNull(value) ? '' : String(typeof value.value === 'string' ? value.value : value.source).trim();
+    return text === '' ? [] : [{ name, text, source: { kind: 'file', place } as const }];
+  });
+  return base.withInputs(inputs);
 }
 
 function declarationOf(settings: Settings, members: readonly InitialMember[]): Declaration {
@@ -93,7 +124,8 @@ function restoreOf(settings: Settings): DeclaredRestore | undefined {
     if (timeline === undefined) return undefined;
     throw new UsageError('--restore-from-timeline needs --restore-to', 'restore-from-timeline');
   }
-  if (!settings.has('backup-url')) throw new UsageError('--restore-to needs --backup-url', 'restore-to');
+  if (!settings.has('backup-url') && !settings.has('backup-settings-file'))
+    throw new UsageError('--restore-to needs --backup-url', 'restore-to');
   if (settings.get('wal-dir') !== '') throw new UsageError('--restore-to cannot be used with --wal-dir', 'restore-to');
   return { target: fixedPoint(text), timeline };
 }

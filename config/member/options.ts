@@ -7,7 +7,7 @@ import type { AutoCompaction } from '../../member/background/auto-compactor.ts';
 import { type MemberConfig, peerAddressOf } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import type { ConnectionOptions, TransportName } from '../../rpc/connection-options.ts';
-import { type ArchiveSettings, backupSettings } from '../backup-options.ts';
+import type { ArchiveSettings } from '../backup-options.ts';
 import { rowOf } from '../setting.ts';
 import type { SettingName, Settings } from '../settings.ts';
 import type { Notice } from '../settings-file.ts';
@@ -15,7 +15,7 @@ import { MEMBER_SETTINGS } from '../table/member.ts';
 import { invalidValue, UsageError } from '../usage-error.ts';
 import { parseDurationMs } from '../value-types.ts';
 import { authOptions } from './auth-options.ts';
-import { type DeclaredOptions, declaredOptions } from './declared-options.ts';
+import { backupAtStart, type DeclaredOptions, declaredOptions } from './declared-options.ts';
 import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { checkSelf, clusterOf } from './initial-cluster.ts';
@@ -85,7 +85,7 @@ function readOptions(settings: Settings): MemberOptions {
     trustsCertificates: settings.get('client-cert-auth'),
     peerTls: peerTls(settings, [...urls.peer, ...urls.advertisePeer]),
     log: logOptions(settings),
-    backup: backupSettings(settings, process.env),
+    backup: backupAtStart(settings, config),
     takeover: takeoverOptions(settings, config),
     declared: declaredOptions(settings, config),
     busyPollMs: busyPollMs(settings),

@@ -28,6 +28,10 @@ export const DECLARED_SETTINGS = settingsSection(
       min: 1,
       help: 'if all other declared members are empty, the one that is at this revision continues alone, and they rejoin',
     }),
+    'backup-settings-file': machine({
+      type: 'file',
+      help: 'YAML file that replaces --backup-url, --backup-key-file and --backup-keep-* while an empty member waits',
+    }),
     'root-password-file': machine({
       type: 'file',
       secret: true,

@@ -11,6 +11,7 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { DeclaredRestore } from '../../config/member/declared-options.ts';
 import { DEFAULT_BUMP } from '../../config/snapshot-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import type { MemberIo } from '../../member/member-io.ts';
@@ -22,6 +23,8 @@ import type { Beginning } from './decide.ts';
 export interface BeginningSources {
   readonly config: MemberConfig;
   readonly backup: ArchiveSettings | undefined;
+  /** Replaces `backup`, so that a correction reaches a member that waits. Errors: UsageError. */
+  readonly readBackup?: (() => ArchiveSettings | undefined) | undefined;
   readonly restore: DeclaredRestore | undefined;
   readonly io: MemberIo;
   readonly host: Pick<Host, 'openArchive'>;
@@ -33,10 +36,11 @@ export type PlannedBeginning = Beginning & { readonly run?: () => Promise<Restor
 
 /** Returns how the cluster begins, or why it must not. */
 export async function planBeginning(sources: BeginningSources): Promise<PlannedBeginning> {
-  const { config, backup, restore } = sources;
+  const { config, restore, readBackup = () => sources.backup } = sources;
   const founding = { type: 'found', clusterId: foundingCluster(config).clusterId } as const;
-  if (backup === undefined) return founding;
   try {
+    const backup = readBackup();
+    if (backup === undefined) return restore === undefined ? founding : rejected('restore-to needs a --backup-url');
     return await useArchive(backup, sources, async (archive) => {
       const timelines = await archive.timelines();
       if (restore !== undefined) return planRestoring(archive, timelines, { ...sources, backup, restore });
@@ -44,6 +48,7 @@ export async function planBeginning(sources: BeginningSources): Promise<PlannedB
       return rejected('the archive has data: set restore-to, or give a new cluster another --backup-url');
     });
   } catch (error) {
+    if (error instanceof UsageError) return rejected(`the archive's settings are wrong: ${error.message}`);
     if (!(error instanceof ArchiveError)) throw error;
     const text = error.describe?.('restore-from-timeline') ?? error.message;
     return rejected(`${restore === undefined ? 'the archive cannot be read' : 'the restore is not possible'}: ${text}`);

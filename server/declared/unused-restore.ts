@@ -10,7 +10,7 @@ import type { MemberBackup } from '../archiver/archiver.ts';
 import { type BeginningSources, describeRestore, useArchive } from './beginning.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 
-interface RestoreWatch extends Pick<BeginningSources, 'backup' | 'host'> {
+interface RestoreWatch extends Pick<BeginningSources, 'host'> {
   /** Returns undefined if the declaration cannot be read. */
   readonly declaration: () => Declaration | undefined;
   readonly warn: (text: string) => void;
@@ -22,7 +22,8 @@ export async function watchRestore(
   watch: RestoreWatch,
 ): Promise<void> {
   const { clock } = member.io;
-  const { backup, declaration, warn } = watch;
+  const { declaration, warn } = watch;
+  const backup = archiver.settings;
   let noted: { readonly key: string; readonly atMs: number } | undefined;
   for (; member.isRunning && backup !== undefined; await sleep(clock, DECLARED_LIMITS.rivalsMs)) {
     const restore = member.isLeader ? declaration()?.restore : undefined;

@@ -10,6 +10,7 @@ name: $(POD_NAME)
 data-dir: /var/lib/etcd/data
 declared-members: "true"
 declaration-file: /etc/keelson/declaration/declaration.yaml
+backup-settings-file: /etc/keelson/declaration/backup.yaml
 initial-cluster-token: {{ include "keelson.domain" . }}
 listen-client-urls: {{ include "keelson.clientScheme" . }}://{{ $any }}:2379
 advertise-client-urls: {{ include "keelson.clientScheme" . }}://{{ $host }}:2379

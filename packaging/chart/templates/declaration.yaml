@@ -1,4 +1,4 @@
-# Members reread this file, so a change restarts no Pod, and also reaches the Pods that wait.
+# Members reread these files, so a change also reaches the Pods that wait, which a rolling update does not replace.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,6 +7,7 @@ metadata:
   name: {{ include "keelson.name" . }}-declaration
   {{- include "keelson.metadata" . | nindent 2 }}
 data:
+  # A change restarts no Pod.
   declaration.yaml: |
     initial-cluster: {{ include "keelson.members" . | quote }}
     {{- with .Values.restore.to }}
@@ -17,4 +18,11 @@ data:
     {{- end }}
     {{- with .Values.recoverAt }}
     recover-at: {{ include "keelson.text" . | quote }}
+    {{- end }}
+  # The Pods' flags have the same values. It is a file of its own, because members of 0.6.0 reject other keys above.
+  backup.yaml: |
+    {{- range $flag, $value := include "keelson.ownFlags" . | fromYaml }}
+    {{- if and (hasPrefix "backup-" $flag) (ne $flag "backup-settings-file") }}
+    {{ $flag }}: {{ quote $value }}
+    {{- end }}
     {{- end }}
