@@ -60,19 +60,16 @@ Example:
     const io = { clock: nodeClock, network: createNodeNetwork(tls === undefined ? {} : { tls }) };
     if (flags.has('new-template') && flags.get('new-template') !== flags.get('old-template'))
       await checkRollout(io, { declared, timeoutMs: flags.get('timeout'), skipsSilent: flags.get('skip-silent'), say });
-    await shrinkCluster(
-      io,
-      {
-        declared,
-        former: flags.has('from') ? clusterOf(flags.get('from'), 'from') : undefined,
-        waitMs: flags.get('wait'),
-        timeoutMs: flags.get('timeout'),
-        isDryRun: flags.get('dry-run'),
-        skipsStopped: flags.get('skip-stopped'),
-        isForced: flags.get('force'),
-        say,
-      },
-    );
+    await shrinkCluster(io, {
+      declared,
+      former: flags.has('from') ? clusterOf(flags.get('from'), 'from') : undefined,
+      waitMs: flags.get('wait'),
+      timeoutMs: flags.get('timeout'),
+      isDryRun: flags.get('dry-run'),
+      skipsStopped: flags.get('skip-stopped'),
+      isForced: flags.get('force'),
+      say,
+    });
   });
 }
 

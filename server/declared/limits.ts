@@ -7,7 +7,7 @@ export const DECLARED_LIMITS = {
   /** How long a shrink tries to reach a cluster. A new Pod may have no network until its policies are in place. */
   connectivityMs: 15_000,
   /** How long the check of a rolling update waits for members to return. The chart's Job tries twice. */
-  rolloutMs: 20_000,
+  rolloutMs: 15_000,
   /** How long the result of reading the archive is used, and the pause after a failed restore. */
   archiveMs: 10_000,
   /** The interval at which a running member without a leader asks whether its quorum can return. */

@@ -56,6 +56,12 @@
   {{- if and $persistence (ne $persistence (toJson $.Values.persistence)) }}
     {{- fail (printf "persistence cannot change from %s: to enlarge the volumes, see docs/replacing/containers.md" $persistence) }}
   {{- end }}
+  {{- /* The chart of 0.6.0 left rollingUpdate to its default, which a server-side apply cannot remove. */}}
+  {{- $owners := toJson (.metadata.managedFields | default list) }}
+  {{- $isDefaulted := and (contains `"operation":"Apply"` $owners) (not (contains "f:updateStrategy" $owners)) }}
+  {{- if and $isDefaulted (eq (toString $.Values.updateStrategy) "OnDelete") }}
+    {{- fail (printf "updateStrategy cannot change on a StatefulSet of chart 0.6.0: first run `kubectl --namespace %s delete statefulset %s --cascade=orphan`, which keeps its Pods running" $.Release.Namespace $name) }}
+  {{- end }}
   {{- $oldSecret := get $installed "keelson/peer-secret" }}
   {{- if and $oldSecret (ne $oldSecret $peerSecret) .spec.replicas $.Values.replicas }}
     {{- $oldCa := dig "data" "ca.crt" "" (lookup "v1" "Secret" $.Release.Namespace $oldSecret) }}

@@ -2,11 +2,11 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  # The Job before the next upgrade compares it with its own.
-  template: {{ include "keelson.templateId" . | quote }}
   name: {{ include "keelson.name" . }}-declaration
   {{- include "keelson.metadata" . | nindent 2 }}
 data:
+  # The Job before the next upgrade compares it with its own.
+  template: {{ include "keelson.templateId" . | quote }}
   # A change restarts no Pod.
   declaration.yaml: |
     initial-cluster: {{ include "keelson.members" . | quote }}

@@ -89,6 +89,33 @@ step('the first member loses its volume, and rejoins', async () => {
   assert.deepEqual(rest, others);
 });
 
+step('a new version waits for a member that is down, repairs it first, and then replaces every Pod', async () => {
+  const members = await listMembers();
+  const image = `localhost/keelson:${NEXT_VERSION}`;
+  await kubernetes.tag(IMAGE, image);
+  await output(run('tar', ['-C', installation.folder, '-xzf', chart]));
+  chart = at('keelson');
+  const metadata = await readFile(at('keelson/Chart.yaml'), 'utf8');
+  await writeFile(at('keelson/Chart.yaml'), metadata.replace(/^(version|appVersion): .*/gm, `$1: ${NEXT_VERSION}`));
+  const [, ...healthy] = await listPodIds();
+  await output(kubernetes.master.kubectl(`-n ${NAMESPACE} set image pod/keelson-0 member=localhost/missing`));
+  await kubernetes.until('keelson-0 is down', async () => assert.equal((await listPods()).filter(isReady).length, 2));
+
+  const refused = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`);
+  assert.notEqual(refused.code, 0);
+  assert.match(refused.stderr, /would restart keelson-2, which the quorum needs: keelson-0 is stopped.*OnDelete/);
+  await deploy({ replicas: 3, updateStrategy: 'OnDelete' });
+  await untilWritesSucceed();
+  await kubernetes.call('DELETE', 'pods/keelson-0');
+  await untilSettled(3);
+  assert.deepEqual((await listPodIds()).slice(1), healthy);
+  assert.deepEqual(await listImages(), [image, IMAGE, IMAGE]);
+
+  await deploy({ replicas: 3 });
+  await kubernetes.until('all Pods are new', async () => assert.deepEqual(await listImages(), [image, image, image]));
+  assert.deepEqual(await untilSettled(3), members);
+});
+
 step('it scales to five, to three, and by a rollback to five with the retained volumes', async () => {
   const pods = await listPodIds();
   await deploy({ replicas: 5 });
@@ -106,22 +133,6 @@ step('changes that would break the cluster are rejected', async () => {
   const upgrade = async (value: string) => (await kubernetes.helm('upgrade', RELEASE, chart, `--set=${value}`)).stderr;
   assert.match(await upgrade('persistence.size=9Gi'), /persistence cannot change from .*8Gi/);
   assert.match(await upgrade('tls.peer.existingSecret=keelson-server'), /running members do not trust the CA/);
-});
-
-step('a new version of the chart and the image replaces every Pod', async () => {
-  const members = await listMembers();
-  const image = `localhost/keelson:${NEXT_VERSION}`;
-  await kubernetes.tag(IMAGE, image);
-  await output(run('tar', ['-C', installation.folder, '-xzf', chart]));
-  chart = at('keelson');
-  const metadata = await readFile(at('keelson/Chart.yaml'), 'utf8');
-  await writeFile(at('keelson/Chart.yaml'), metadata.replace(/^(version|appVersion): .*/gm, `$1: ${NEXT_VERSION}`));
-  await deploy({ replicas: 5 });
-  await kubernetes.until('all Pods have the new image', async () => {
-    const images = (await listPods()).map(({ spec }) => spec.containers[0]?.image);
-    assert.deepEqual(images, Array(5).fill(image));
-  });
-  assert.deepEqual(await untilSettled(5), members);
 });
 
 step('it scales to 0 and back, with the same members', async () => {
@@ -199,6 +210,14 @@ async function listPodIds(): Promise<readonly string[]> {
   return (await listPods()).map(({ metadata }) => metadata.uid);
 }
 
+async function listImages(): Promise<readonly (string | undefined)[]> {
+  return (await listPods()).map(({ spec }) => spec.containers[0]?.image);
+}
+
+function isReady({ metadata, status }: Pod): boolean {
+  return !metadata.deletionTimestamp && status.containerStatuses?.[0]?.ready === true;
+}
+
 async function listClaimIds(): Promise<readonly string[]> {
   const { items } = await kubernetes.call('GET', 'persistentvolumeclaims');
   return items.map(({ metadata }: Pod) => metadata.uid);
@@ -222,6 +241,11 @@ function untilNoPods(): Promise<void> {
   return kubernetes.until('all Pods are gone', async () => assert.equal((await listPods()).length, 0));
 }
 
+function untilWritesSucceed(): Promise<void> {
+  const { size } = writer.acknowledged;
+  return kubernetes.until('writes succeed', async () => writer.assertBeyond(size + 2));
+}
+
 function untilArchivedBeyond(revision: number): Promise<void> {
   return kubernetes.until('a later write is in the archive', async () => {
     const metrics = await Promise.all((await listPods()).map((pod) => get(pod, '/metrics')));
@@ -238,7 +262,6 @@ async function untilSettled(count: number) {
   const names = Array.from({ length: count }, (_, i) => `keelson-${i}`);
   const { pods, members } = await kubernetes.until(`${count} members are ready`, async () => {
     const pods = await listPods();
-    const isReady = ({ metadata, status }: Pod) => !metadata.deletionTimestamp && status.containerStatuses?.[0]?.ready;
     assert.deepEqual(
       pods.map((pod) => isReady(pod) && pod.metadata.name),
       names,
@@ -252,8 +275,7 @@ async function untilSettled(count: number) {
   });
   if (pods.some(({ status }) => status.containerStatuses?.[0]?.restartCount !== 0))
     assert.fail(`a member has crashed\n${await kubernetes.describe()}`);
-  const { size } = writer.acknowledged;
-  await kubernetes.until('writes succeed', async () => writer.assertBeyond(size + 2));
+  await untilWritesSucceed();
   const acknowledged = [...writer.acknowledged];
   const stored = await kubernetes.until('a read', () => writer.read());
   assert.deepEqual(
