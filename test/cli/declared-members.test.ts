@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -46,6 +46,26 @@ test('a waiting member is alive, says why it is not ready, and stops when asked'
   assert.equal(await member.stop(), 0);
 });
 
+test('a corrected archive reaches a member that waits, which then writes to it', async (t) => {
+  const { first, second, third, launch } = await setUp(t);
+  const [file, archive] = [second.dataDir, third.dataDir];
+  writeFileSync(file, `backup-url: file://${file}/below-a-file`);
+  const member = launch(first, [first], '--declared-members', `--backup-settings-file=${file}`);
+  await member.waitFor(/the archive cannot be read/, WAIT.timeoutMs);
+  mkdirSync(archive);
+  writeFileSync(file, `backup-url: file://${archive}`);
+  await untilHealthy(first.clientUrl, member);
+  await eventually('an archive', () => readdirSync(archive).length > 0, WAIT);
+});
+
+test('a shrink needs no certificate to see that nothing runs', async (t) => {
+  const { first } = await setUp(t);
+  const secure = { ...first, peerUrl: first.peerUrl.replace('http:', 'https:') };
+  const { code, stdout } = await shrink(secure, '--skip-stopped', `--cert=${first.dataDir}`, `--key=${first.dataDir}`);
+  assert.equal(code, 0);
+  assert.match(stdout, /does not exist.*\nno declared member runs/);
+});
+
 test('a member that was added by hand starts, and one with a lost log rejoins under a new ID', async (t) => {
   const { first, second, third, launch } = await setUp(t);
   await untilHealthy(first.clientUrl, launch(first, [first], '--declared-members'));
@@ -79,6 +99,11 @@ test('a cluster that was founded beside stopped data gives way to it, and keeps 
   const original = all.map((member) => launch(member, all, '--declared-members'));
   await eventually('a write', () => call(second, 'kv/put', { key: btoa('old') }), WAIT);
   await original[0]?.stop();
+  const upgrade = (old: string) =>
+    shrink(first, from.replace('--from', '--to'), '--new-template=a', `--old-template=${old}`, '--timeout=0s');
+  await eventually('a quorum', () => call(second, 'kv/put', { key: btoa('old') }), WAIT);
+  assert.match((await upgrade('b')).stderr, /would restart m2, which the quorum needs: m0 is stopped/);
+  assert.equal((await upgrade('a')).code, 0);
   rmSync(first.dataDir, { recursive: true });
   const [refused, forced] = await Promise.all([
     shrink(first, from, '--skip-stopped', '--timeout=1s'),

@@ -80,3 +80,21 @@ test('settings that cannot take effect are rejected', (t) => {
   for (const password of ['\n', 'two\nlines', 'x'.repeat(73)])
     rejects({ 'root-password-file': file(password) }, /must have one line of 1 to 72 bytes$/);
 });
+
+test("a file replaces the archive's flags, and a mistake in it names its line and stops only a new member", (t) => {
+  const { folder, file, read } = setUp(t);
+  const flags = { 'backup-settings-file': file('backup-url: file:///other'), 'backup-keep-all': '1d' };
+  const readBackup = read(flags)?.readBackup ?? assert.fail();
+  assert.deepEqual([readBackup()?.url, readBackup()?.retention], ['file:///other', undefined]);
+  file('backup-url: ""');
+  assert.equal(readBackup(), undefined);
+  file('backup-keep-all: 7d\nbackup-url: ftp://a');
+  const mistake = /--backup-url: expected .*\/file line 2\)$/;
+  assert.throws(readBackup, mistake);
+  assert.throws(() => read(flags), mistake);
+  mkdirSync(join(folder, 'data'));
+  writeFileSync(join(folder, 'data', 'FORMAT'), '5');
+  assert.ok(read(flags));
+  rmSync(join(folder, 'file'));
+  assert.equal(readBackup()?.url, 'file:///archive');
+});
