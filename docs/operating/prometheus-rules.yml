@@ -1,97 +1,117 @@
+# The job etcd is the masters' store. A store of the Helm chart has the job NAMESPACE/NAME, and NAME contains keelson.
 groups:
   - name: store
     rules:
       - alert: EtcdMemberDown
-        expr: up{job="etcd"} == 0
+        expr: up{job=~"etcd|.+/.*keelson.*"} == 0
         for: 3m
         labels: { severity: warning }
         annotations: { summary: 'Member {{ $labels.instance }} does not answer' }
       - alert: EtcdNoLeader
-        expr: etcd_server_has_leader{job="etcd"} == 0
+        expr: etcd_server_has_leader{job=~"etcd|.+/.*keelson.*"} == 0
         for: 1m
         labels: { severity: critical }
         annotations: { summary: 'Member {{ $labels.instance }} knows no leader' }
       - alert: EtcdManyLeaderChanges
-        expr: increase(etcd_server_leader_changes_seen_total{job="etcd"}[15m]) >= 4
+        expr: increase(etcd_server_leader_changes_seen_total{job=~"etcd|.+/.*keelson.*"}[15m]) >= 4
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'Member {{ $labels.instance }} saw {{ $value }} new leaders in 15 minutes' }
       - alert: EtcdSlowDisk
-        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd"}[5m])) > 0.5
+        expr: >-
+          histogram_quantile(0.99,
+          rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|.+/.*keelson.*"}[5m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'Writes to the log of {{ $labels.instance }} take {{ $value }} s' }
       - alert: EtcdQuotaLow
-        expr: keelson_quota_used_bytes{job="etcd"} / (etcd_server_quota_backend_bytes{job="etcd"} > 0) > 0.8
+        expr: >-
+          keelson_quota_used_bytes{job=~"etcd|.+/.*keelson.*"}
+          / (etcd_server_quota_backend_bytes{job=~"etcd|.+/.*keelson.*"} > 0) > 0.8
         for: 10m
         labels: { severity: critical }
         annotations: { summary: '{{ $value | humanizePercentage }} of the quota of {{ $labels.instance }} is used' }
       - alert: KeelsonMemberFenced
-        expr: keelson_fenced{job="etcd"} == 1
+        expr: keelson_fenced{job=~"etcd|.+/.*keelson.*"} == 1
         labels: { severity: critical }
         annotations: { summary: 'Member {{ $labels.instance }} found its data to be wrong: start it again' }
       - alert: KeelsonBackupBehind
-        expr: keelson_backup_lag_seconds{job="etcd"} > 60
+        expr: keelson_backup_lag_seconds{job=~"etcd|.+/.*keelson.*"} > 60
         for: 2m
         labels: { severity: critical }
         annotations: { summary: 'The backup of {{ $labels.instance }} lacks the last {{ $value | humanizeDuration }}' }
       - alert: KeelsonBackupFailing
-        expr: keelson_backup_failing{job="etcd"} == 1 or keelson_backup_conflict{job="etcd"} == 1
+        expr: >-
+          keelson_backup_failing{job=~"etcd|.+/.*keelson.*"} == 1
+          or keelson_backup_conflict{job=~"etcd|.+/.*keelson.*"} == 1
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} cannot use its archive, or shares it with another cluster' }
       - alert: KeelsonBackupBroken
-        expr: keelson_backup_broken{job="etcd"} == 1 or increase(keelson_backup_repairs_total{job="etcd"}[1h]) > 0
+        expr: >-
+          keelson_backup_broken{job=~"etcd|.+/.*keelson.*"} == 1
+          or increase(keelson_backup_repairs_total{job=~"etcd|.+/.*keelson.*"}[1h]) > 0
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} found an object of its archive missing or damaged' }
       - alert: KeelsonBackupUnproven
-        expr: max by (job) (keelson_backup_proven{job="etcd"}) == 0
+        expr: max by (job) (keelson_backup_proven{job=~"etcd|.+/.*keelson.*"}) == 0
         for: 15m
         labels: { severity: critical }
         annotations: { summary: 'The last restore of the backup has failed, is old, or was never tried' }
       - alert: KeelsonBackupUnshared
-        expr: keelson_backup_shared{job="etcd"} == 0
+        expr: keelson_backup_shared{job=~"etcd|.+/.*keelson.*"} == 0
         for: 5m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} does not see what the leader has archived' }
       - alert: KeelsonBackupMissing
-        expr: (keelson_fenced{job="etcd"} unless keelson_backup_timeline) and on (job) keelson_backup_timeline
+        expr: >-
+          (keelson_fenced{job=~"etcd|.+/.*keelson.*"}
+          unless keelson_backup_timeline) and on (job) keelson_backup_timeline
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'Nothing is archived while {{ $labels.instance }} is the leader' }
       - alert: KeelsonMemberLagging
         expr: >-
-          keelson_follower_lag_entries{job="etcd"} > 5000
-          or increase(etcd_server_read_indexes_failed_total{job="etcd"}[2m]) > 0
+          keelson_follower_lag_entries{job=~"etcd|.+/.*keelson.*"} > 5000
+          or increase(etcd_server_read_indexes_failed_total{job=~"etcd|.+/.*keelson.*"}[2m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} or one of its followers cannot serve current data' }
       - alert: KeelsonPeerDisconnected
-        expr: etcd_network_active_peers{job="etcd"} == 0
+        expr: etcd_network_active_peers{job=~"etcd|.+/.*keelson.*"} == 0
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} has no connection to the member {{ $labels.Remote }}' }
       - alert: KeelsonLearnerLeft
-        expr: keelson_master_learners > 0 or etcd_server_is_learner{job="etcd"} == 1
+        expr: keelson_master_learners > 0 or etcd_server_is_learner{job=~"etcd|.+/.*keelson.*"} == 1
         for: 15m
         labels: { severity: warning }
         annotations: { summary: 'The cluster of {{ $labels.instance }} has a learner that was not promoted' }
       - alert: KeelsonNoSpace
-        expr: etcd_debugging_server_alarms{job="etcd",alarm_type="NOSPACE"} == 1 or keelson_space_shortage == 1
+        expr: >-
+          etcd_debugging_server_alarms{job=~"etcd|.+/.*keelson.*",alarm_type="NOSPACE"} == 1
+          or keelson_space_shortage == 1
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} has the alarm NOSPACE, or is running out of space' }
       - alert: KeelsonClockSkew
-        expr: abs(keelson_time_seconds{job="etcd"} - timestamp(keelson_time_seconds{job="etcd"})) > 10
+        expr: >-
+          abs(keelson_time_seconds{job=~"etcd|.+/.*keelson.*"}
+          - timestamp(keelson_time_seconds{job=~"etcd|.+/.*keelson.*"})) > 10
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'The clock of {{ $labels.instance }} is off by {{ $value }} s' }
       - alert: KeelsonMixedVersions
-        expr: count(count by (version) (keelson_build_info{job="etcd"} or on (instance) keelson_fenced{job="etcd"})) > 1
+        expr: >-
+          count by (job) (count by (job, version) (keelson_build_info{job=~"etcd|.+/.*keelson.*"}
+          or on (instance) keelson_fenced{job=~"etcd|.+/.*keelson.*"})) > 1
         for: 4h
         labels: { severity: warning }
-        annotations: { summary: 'The members run {{ $value }} versions' }
+        annotations: { summary: 'The members of {{ $labels.job }} run {{ $value }} versions' }
       - alert: KeelsonMetricsMissing
-        expr: absent(etcd_server_has_leader{job="etcd"})
+        # A store of the chart must not hide that the masters' own is missing.
+        expr: >-
+          absent(etcd_server_has_leader{job="etcd"})
+          unless on () (up{job=~".+/.*keelson.*"} unless on () keelson_apiserver_shortage)
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'No member is scraped, so the other rules check nothing' }

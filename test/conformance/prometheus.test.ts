@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { parse } from 'yaml';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { Cluster, client, clientAt, temporaryFolder } from '../kit/cluster.ts';
-import { type Running, run, start } from '../kit/process.ts';
+import { output, type Running, run, start } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
 
 /** A real Prometheus scrapes a cluster with the manual's configuration, and evaluates its dashboard and its rules. */
@@ -74,7 +75,8 @@ test('every panel of the Grafana dashboard has data', async () => {
   for (const { title, targets } of panels) {
     for (const { expr } of targets) {
       const hasData = async (): Promise<true | undefined> => {
-        if ((await valuesOf(expr.replaceAll('$__rate_interval', '5m'))).some(Number.isFinite)) return true;
+        const query = expr.replaceAll('$__rate_interval', '5m').replaceAll('$store', 'etcd');
+        if ((await valuesOf(query)).some(Number.isFinite)) return true;
         // Rates and quantiles need activity between two scrapes.
         await kubectl(`create configmap activity-${writes++}`);
         return undefined;
@@ -121,10 +123,51 @@ test('a reconciler that fails for five minutes is named in an alert', () => {
   });
 });
 
-/** Runs one of promtool's test cases. */
-async function assertRules(only: object): Promise<void> {
+test("a store of the chart has the alerts, and does not mix with the masters' store", async () => {
+  const values = '--set=metrics.podMonitor.enabled=true,tls.client.enabled=false,tls.peer.existingSecret=a';
+  const args = ['template', 'a', 'packaging/chart', values, '--show-only=templates/pod-monitor.yaml'];
+  const monitor = parse(await output(run(clientAt('helm/bin/helm'), args)));
+  const job: string = monitor.spec.podMetricsEndpoints[0].relabelings[0].replacement;
+  const series = (name: string, labels: string, values: string) => ({ series: `${name}{${labels}}`, values });
+  const [own, masters] = [`job="${job}",instance="p0"`, 'job="etcd",instance="m1"'];
+  const chart = [
+    series('up', own, '1x300'),
+    series('etcd_server_has_leader', own, '0x300'),
+    series('keelson_fenced', own, '0x300'),
+    series('keelson_build_info', `${own},version="1"`, '1x300'),
+  ];
+  const expect = (alertname: string, ...exp_alerts: readonly object[]) => ({ eval_time: '5h', alertname, exp_alerts });
+  const leaderless = {
+    exp_labels: { job, instance: 'p0', severity: 'critical' },
+    exp_annotations: { summary: 'Member p0 knows no leader' },
+  };
+  const unscraped = {
+    exp_labels: { job: 'etcd', severity: 'warning' },
+    exp_annotations: { summary: 'No member is scraped, so the other rules check nothing' },
+  };
+  await assertRules(
+    {
+      input_series: [
+        ...chart,
+        series('keelson_build_info', `${masters},version="2"`, '1x300'),
+        series('keelson_backup_timeline', masters, '1x300'),
+      ],
+      alert_rule_test: [
+        expect('EtcdNoLeader', leaderless),
+        ...['KeelsonMixedVersions', 'KeelsonBackupMissing', 'KeelsonMetricsMissing'].map((name) => expect(name)),
+      ],
+    },
+    {
+      input_series: [...chart, series('keelson_apiserver_shortage', 'job="apiserver"', '0x300')],
+      alert_rule_test: [expect('KeelsonMetricsMissing', unscraped)],
+    },
+  );
+});
+
+/** Runs promtool's test cases. */
+async function assertRules(...tests: readonly object[]): Promise<void> {
   const file = join(folder.path, 'rules-test.yml');
-  await writeFile(file, JSON.stringify({ rule_files: ['prometheus-rules.yml'], tests: [only] }));
+  await writeFile(file, JSON.stringify({ rule_files: ['prometheus-rules.yml'], tests }));
   const { code, stdout, stderr } = await run(clientAt('prometheus/usr/bin/promtool'), ['test', 'rules', file]);
   assert.equal(code, 0, stdout + stderr);
 }
