@@ -69,6 +69,11 @@ test('large numbers stay integers, and a member knows all flags', async () => {
   assert.equal(settings.get('quota-backend-bytes'), 4_294_967_296);
   assert.equal(settings.get('auto-compaction-retention'), '10000000');
   assert.equal(settings.get('pre-vote'), false);
+  const file = Object.entries(parse(find('ConfigMap')[0].data['backup.yaml']));
+  assert.deepEqual(
+    file.map(([name, value]) => `--${name}=${value}`),
+    named.filter((flag: string) => /^--backup-(?!settings-file)/.test(flag)),
+  );
   assert.equal(image, `localhost/keelson:${VERSION}`);
 });
 
@@ -98,6 +103,38 @@ test('the Jobs ask every Pod that may exist, and an override permits only its ow
     'pre-rollback': [9, false],
     'post-shrink': [2, true],
   });
+});
+
+test('the Job before an upgrade checks it exactly if the rolling update has a new template', async () => {
+  const idsOf = async (values: string) => {
+    const find = await render(values);
+    const flags = find('Job').flatMap(({ metadata, spec }) =>
+      spec.template.spec.containers[0].args
+        .filter((arg: string) => arg.startsWith('--new-template='))
+        .map((arg: string) => `${metadata.annotations['helm.sh/hook']} ${arg}`),
+    );
+    const id: string = find('ConfigMap')[0].data.template;
+    assert.deepEqual(flags, id === '' ? [] : [`pre-upgrade --new-template=${id}`]);
+    return id;
+  };
+  const backup = 'backup: {url: "s3://a"}';
+  const id = await idsOf(backup);
+  assert.equal(await idsOf(`{${backup}, replicas: 5, recoverAt: 7, restore: {to: 3}, jobs: null}`), id);
+  assert.notEqual(await idsOf('backup: {url: "s3://b"}'), id);
+  assert.equal(await idsOf(`{${backup}, updateStrategy: OnDelete}`), '');
+});
+
+test("only the Job of Argo CD's first sync starts without the Secret, and Jobs can opt out of a sidecar", async () => {
+  const find = await render('{podAnnotations: {inject: "on", a: b}, jobs: {podAnnotations: {inject: "off"}}}');
+  const optional = find('Job').filter(({ spec }) => spec.template.spec.volumes[0].secret.optional);
+  assert.deepEqual(
+    optional.map(({ metadata }) => metadata.annotations['helm.sh/hook']),
+    ['pre-upgrade'],
+  );
+  assert.deepEqual(
+    ['StatefulSet', 'Job'].flatMap(find).map(({ spec }) => spec.template.metadata.annotations),
+    ['on', 'off', 'off', 'off'].map((inject) => ({ inject, a: 'b' })),
+  );
 });
 
 test("the Services, the budget and the PodMonitor select the members' Pods, and not the Jobs'", async () => {
