@@ -147,6 +147,7 @@ test("a store of the chart has the alerts, and does not mix with the masters' st
   };
   await assertRules(
     {
+      interval: '1m',
       input_series: [
         ...chart,
         series('keelson_build_info', `${masters},version="2"`, '1x300'),
@@ -158,6 +159,7 @@ test("a store of the chart has the alerts, and does not mix with the masters' st
       ],
     },
     {
+      interval: '1m',
       input_series: [...chart, series('keelson_apiserver_shortage', 'job="apiserver"', '0x300')],
       alert_rule_test: [expect('KeelsonMetricsMissing', unscraped)],
     },
