@@ -73,8 +73,8 @@ export function declaredOptions(settings: Settings, config: MemberConfig): Decla
 }
 
 /**
- * Returns the archive with which a member starts. One that has started before keeps to its flags, which suit its mounts,
- * so a mistake in the file cannot stop it. Errors: UsageError.
+ * Returns the archive with which a member starts. One that has started before keeps to its flags, which suit its
+ * mounts, so a mistake in the file cannot stop it. Errors: UsageError.
  */
 export function backupAtStart(settings: Settings, { dataDir }: MemberConfig): ArchiveSettings | undefined {
   const usesFile = settings.has('backup-settings-file') && !settings.files.exists(join(dataDir, 'FORMAT'));

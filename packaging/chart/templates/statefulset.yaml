@@ -11,8 +11,8 @@ metadata:
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-members
-  # No member is ready before a majority runs. An update replaces one Pod at a time, but ignores whether those with lower
-  # numbers are ready, so a Job checks that first.
+  # No member is ready before a majority runs. An update replaces one Pod at a time, but ignores whether those with
+  # lower numbers are ready, so a Job checks that first.
   podManagementPolicy: Parallel
   {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
   updateStrategy: {type: OnDelete, rollingUpdate: null}
