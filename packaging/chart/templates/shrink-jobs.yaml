@@ -4,12 +4,17 @@ running then, as after replicas=0 or an uninstall. "pods" is the number of Pods 
 that was rendered earlier, and Argo CD cannot look anything up, so both ask as many as the schema allows.
 
 The Job before an upgrade also checks the rolling update. It starts while the ConfigMap still has the old template's ID,
-so that needs no lookup either.
+so that needs no lookup either. An unfinished update may be waiting for a Pod that a scale-down deletes. It then
+continues with the other Pods, so it is checked again although the ID stays.
 */}}
 {{- $most := 9 }}
 {{- $existing := $most }}
+{{- $resumes := false }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) }}
-  {{- $existing = max .spec.replicas (dig "status" "replicas" 0 .) $.Values.replicas }}
+  {{- $pods := dig "status" "replicas" 0 . | int }}
+  {{- $existing = max .spec.replicas $pods $.Values.replicas }}
+  {{- $isUnfinished := lt (dig "status" "updatedReplicas" 0 . | int) $pods }}
+  {{- $resumes = and $isUnfinished (lt (int $.Values.replicas) (int .spec.replicas)) }}
 {{- end }}
 {{- $template := include "keelson.templateId" . }}
 {{- $upgrade := dict "hooks" "pre-upgrade" "flag" "--skip-stopped" "pods" $existing "template" $template }}
@@ -60,7 +65,9 @@ spec:
             {{- end }}
             {{- with $job.template }}
             - --new-template={{ . }}
+            {{- if not $resumes }}
             - --old-template=$(OLD_TEMPLATE)
+            {{- end }}
             {{- if or $.Values.recoverAt $.Values.restore.to }}
             - --skip-silent
             {{- end }}
