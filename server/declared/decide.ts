@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { type Checked, NO, unknown, yes } from '../../base/checked.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { relate, type Sighting } from '../../member/lineage/relation.ts';
+import { votersNeededToAdd } from '../../member/reconfiguration.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { PeerStanding } from '../../proto/gen/peer.ts';
 
@@ -51,9 +52,10 @@ export interface Situation {
   readonly beginning: Beginning | undefined;
 }
 
+/** A join with an `obstacle` is tried nevertheless, because the voters may reach those that this member cannot. */
 export type Decision =
   | { readonly type: 'start' | 'read-archive' | 'found' | 'restore' }
-  | { readonly type: 'join'; readonly quorum: Quorum }
+  | { readonly type: 'join'; readonly quorum: Quorum; readonly obstacle: string | undefined }
   | { readonly type: 'wait'; readonly reason: string };
 
 /** Returns the next step of a member that cannot simply start. The first rule that applies wins. */
@@ -100,7 +102,8 @@ function isExpected({ config, peers }: Situation, ownDirectory: bigint | undefin
 }
 
 /** A cluster takes one learner at a time, and a member must not strengthen the one of two that is about to stop. */
-function joinUnlessBusy({ config, peers }: Situation, quorum: Quorum): Decision {
+function joinUnlessBusy(situation: Situation, quorum: Quorum): Decision {
+  const { config, peers } = situation;
   const chosen = peers.find(({ url }) => url === quorum.url);
   const rivals = peers.filter(
     ({ sighting }) => sighting?.standing.leader && chosen?.sighting && relate(chosen.sighting, sighting) !== 'same',
@@ -108,8 +111,19 @@ function joinUnlessBusy({ config, peers }: Situation, quorum: Quorum): Decision 
   if (rivals.length > 0)
     return wait(`${chosen?.name} and ${names(rivals)} serve as two clusters; one of them must stop`);
   const learner = quorum.members.find((each) => each.isLearner && !isEntryOf(each, config.advertisePeerUrls));
-  if (learner === undefined) return { type: 'join', quorum };
+  if (learner === undefined) return { type: 'join', quorum, obstacle: describeMissingVoters(situation, quorum) };
   return wait(`members join one at a time, and ${learner.name || learner.peerURLs.join()} is still a learner`);
+}
+
+/** Returns the reason for which the cluster will reject this member, if too few of its voters seem to run. */
+function describeMissingVoters({ config, peers }: Situation, { members }: Quorum): string | undefined {
+  const voters = members.filter((each) => !each.isLearner && !isEntryOf(each, config.advertisePeerUrls));
+  const missing = peers.filter(
+    ({ name, standing }) => !standing?.memberId && voters.some((each) => each.name === name),
+  );
+  const needed = votersNeededToAdd(voters.length);
+  if (voters.length - missing.length >= needed) return undefined;
+  return `the cluster admits a member only while ${needed} of its ${voters.length} voters run${listed(missing)}`;
 }
 
 function begin({ peers, beginning }: Situation): Decision {

@@ -11,7 +11,8 @@ import { sleep } from '../../io/timers.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { hex } from '../../member/peers/hello.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { addLearner, removeById } from '../membership/changes.ts';
+import { CALL } from '../host/limits.ts';
+import { removeById } from '../membership/changes.ts';
 import { type BeginningSources, type PlannedBeginning, planBeginning } from './beginning.ts';
 import { type Decision, type Directory, decide, isEntryOf, type Quorum } from './decide.ts';
 import { clearEmptyDirectory, prepareToJoin } from './directory.ts';
@@ -86,7 +87,12 @@ export class Preparation {
         return this.#round();
       }
       case 'join':
-        return { step: 'join', config: await this.#join(config, decision.quorum) };
+        try {
+          return { step: 'join', config: await this.#join(config, decision.quorum) };
+        } catch (error) {
+          if (!(error instanceof StoreError && error.code === 'UNHEALTHY')) throw error;
+          return { reason: decision.obstacle ?? 'too few voters have been connected long enough to admit a member' };
+        }
       case 'found':
       case 'restore':
         return (await this.#begin(config)) ?? { step: decision.type, config };
@@ -101,7 +107,8 @@ export class Preparation {
     const access = { cluster: clusterAt(io, url), clock: io.clock };
     const old = members.filter((member) => isEntryOf(member, config.advertisePeerUrls));
     for (const { ID } of old) await removeById(access, ID);
-    const { member } = await addLearner(access, ...config.advertisePeerUrls);
+    // Only the next round tries again, so that a member that is stopped or no longer declared leaves no learner behind.
+    const { member } = await access.cluster.memberAdd({ peerURLs: config.advertisePeerUrls, isLearner: true }, CALL);
     assert(member !== undefined, 'an addition returns the new member');
     if (this.#directory.type === 'empty') await clearEmptyDirectory(io.disk, config);
     const aside = await prepareToJoin(io.disk, config, member.ID);

@@ -17,9 +17,9 @@ const WHILE_UNHEALTHY: RetryOptions = { isTransient: ({ code }) => code === 'UNH
 /** Adds a learner. Errors: StoreError, after which it may have been added. */
 export function addLearner(
   { cluster, clock }: ClusterAccess<'memberAdd'>,
-  ...peerURLs: readonly string[]
+  peerUrl: string,
 ): Promise<MemberAddResponse> {
-  return retry(clock, () => cluster.memberAdd({ peerURLs, isLearner: true }, CALL), WHILE_UNHEALTHY);
+  return retry(clock, () => cluster.memberAdd({ peerURLs: [peerUrl], isLearner: true }, CALL), WHILE_UNHEALTHY);
 }
 
 /** Promotes a learner once it has caught up, unless it is a voter already. Errors: StoreError. */

@@ -93,6 +93,21 @@ for (const [name, changes, expected] of CASES)
     else assert.match(decision.type === 'wait' ? decision.reason : decision.type, expected);
   });
 
+test('a member that joins names the voters without which the cluster rejects it', () => {
+  const obstacleOf = (peers: readonly Peer[], ...others: readonly string[]) => {
+    const members = [...peers.map(({ name }) => name), ...others].map((name) => entry(name));
+    const decision = decide({ ...ALL_EMPTY, peers: [...peers, absent('new')], quorum: quorum(...members) });
+    assert.equal(decision.type, 'join');
+    return decision.obstacle;
+  };
+  const two = [running('b'), running('c')];
+  const rule = 'the cluster admits a member only while 3 of its 3 voters run';
+  assert.equal(obstacleOf([...two, absent('d')]), `${rule} (d does not respond: refused)`);
+  assert.equal(obstacleOf([...two, blank('d')]), `${rule} (d is empty)`);
+  assert.equal(obstacleOf([...two, running('d')]), undefined);
+  assert.equal(obstacleOf([...two, running('d'), absent('e')], 'a'), undefined);
+});
+
 test('no cluster begins unless every declared member is blank and has the same plan', () => {
   const others = (name: string) =>
     fc.constantFrom(blank(name), blank(name), blank(name, 8n), running(name), peer(name, {}), absent(name));
