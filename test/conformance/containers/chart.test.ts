@@ -101,7 +101,13 @@ step('a new version waits for a member that is down, repairs it first, and then 
   await output(kubernetes.master.kubectl(`-n ${NAMESPACE} set image pod/keelson-0 member=localhost/missing`));
   await kubernetes.until('keelson-0 is down', async () => assert.equal((await listPods()).filter(isReady).length, 2));
 
-  const refused = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`);
+  // The update waits for the new Pod, which cannot join. Without that Pod, it would continue.
+  await deploy({ replicas: 4 });
+  await kubernetes.until('keelson-3 says why it waits', async () => {
+    const pod = (await listPods())[3] ?? assert.fail('there is no fourth Pod');
+    assert.match(await get(pod, '/readyz'), /^503 .*3 of its 3 voters run \(keelson-0 /s);
+  });
+  const refused = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`, '--set=replicas=3');
   assert.notEqual(refused.code, 0);
   assert.match(refused.stderr, /would restart keelson-2, which the quorum needs: keelson-0 is stopped.*OnDelete/);
   await deploy({ replicas: 3, updateStrategy: 'OnDelete' });
