@@ -15,6 +15,7 @@ import { MEMBER, type Stage, secondsSince, WAIT_MS, withStage } from './stage.ts
 
 const MEMBERS = 3;
 const WRITE_EVERY_MS = 10;
+const DELETED_KEYS = 10_000;
 const WAIT = { timeoutMs: WAIT_MS, everyMs: 500 };
 
 /** Runs each procedure that copies all data on three members, under writes. Returns a table. */
@@ -131,7 +132,9 @@ async function reclaim({ layouts }: Stage, url: string, data: Data, log: Size['l
   };
   const before = await sizes();
   const base64 = (n: number): string => btoa(keyOf(n));
-  const { header } = await post(url, 'kv/deleterange', { key: base64(data.keys >> 1), range_end: base64(data.keys) });
+  for (let from = data.keys >> 1; from < data.keys; from += DELETED_KEYS)
+    await post(url, 'kv/deleterange', { key: base64(from), range_end: base64(from + DELETED_KEYS) });
+  const { header } = await post(url, 'maintenance/status');
   await post(url, 'kv/compaction', { revision: header.revision });
   const hasShrunk = async () => (await sizes()).every((bytes, i) => bytes < ((before[i] ?? 0) * 2) / 3);
   await eventually('smaller directories', hasShrunk, WAIT);

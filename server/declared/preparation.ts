@@ -12,7 +12,8 @@ import type { MemberConfig } from '../../member/config.ts';
 import { hex } from '../../member/peers/hello.ts';
 import { prepareDirectory } from '../../member/start/data-directory.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { addLearner, removeById } from '../membership/changes.ts';
+import { CALL } from '../host/limits.ts';
+import { removeById } from '../membership/changes.ts';
 import { type BeginningSources, type PlannedBeginning, planBeginning } from './beginning.ts';
 import { type Decision, type Directory, decide, describeSilent, isEntryOf, type Peer, type Quorum } from './decide.ts';
 import { clearEmptyDirectory, prepareToJoin } from './directory.ts';
@@ -112,21 +113,19 @@ export class Preparation {
     if (silent.some(({ ID }) => ID === leader && peers.some(({ standing }) => standing?.memberId === ID)))
       return blocked;
     try {
-      await this.#join(config, quorum, { isPatient: silent.length === 0 });
+      await this.#join(config, quorum);
       return undefined;
     } catch (error) {
       const isRejected = error instanceof StoreError && BLOCKED_BY_VOTERS.includes(error.code);
-      if (isRejected && silent.length > 0) return blocked;
-      throw error;
+      if (!isRejected) throw error;
+      return silent.length > 0
+        ? blocked
+        : { reason: 'too few voters have been connected long enough to admit a member' };
     }
   }
 
   /** Replaces the member's old entry with a learner. The old ID has lost its votes, so it is never used again. */
-  async #join(
-    config: MemberConfig,
-    { url, members }: Quorum,
-    { isPatient }: { readonly isPatient: boolean },
-  ): Promise<void> {
+  async #join(config: MemberConfig, { url, members }: Quorum): Promise<void> {
     const { io, logger } = this.#options;
     const access = { cluster: clusterAt(io, url), clock: io.clock };
     const peerURLs = config.advertisePeerUrls;
@@ -134,9 +133,8 @@ export class Preparation {
     await prepareDirectory(io.disk, config);
     const old = members.filter((member) => isEntryOf(member, peerURLs));
     for (const { ID } of old) await removeById(access, ID);
-    const { member } = await (isPatient
-      ? addLearner(access, ...peerURLs)
-      : access.cluster.memberAdd({ peerURLs, isLearner: true }));
+    // Only the next round tries again, so that a member that is stopped or no longer declared leaves no learner behind.
+    const { member } = await access.cluster.memberAdd({ peerURLs, isLearner: true }, CALL);
     assert(member !== undefined, 'an addition returns the new member');
     if (this.#directory.type === 'empty') await clearEmptyDirectory(io.disk, config);
     const aside = await prepareToJoin(io, config, member.ID);
