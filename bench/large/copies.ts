@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
-import { nodeDisk } from '../../io/node/disk.ts';
-import { removeDatabase } from '../../storage/backend/remove-database.ts';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { KEELSON } from '../../test/kit/cluster.ts';
 import { leaderOf } from '../../test/kit/etcd.ts';
 import { run } from '../../test/kit/process.ts';
@@ -100,7 +100,8 @@ async function replace(stage: Stage, index: number, leaderUrl: string, command: 
   await stage.groups[index]?.kill();
   await post(leaderUrl, 'cluster/member/remove', { ID: header.member_id });
   // In a real cluster this directory is on another disk, whose deletions do not stall the other members.
-  for (const name of await readdir(`${dataDir}/backend`)) await removeDatabase(nodeDisk, `${dataDir}/backend/${name}`);
+  for (const name of await readdir(dataDir, { recursive: true }))
+    if (name.endsWith('.blob')) await rm(join(dataDir, name)).then(() => delay(10));
   await rm(dataDir, { recursive: true });
   await eventually('a new member', () => post(leaderUrl, 'cluster/member/add', { peerURLs: [peerUrl] }));
   await stage.start(index, [...command, '--initial-cluster-state=existing']);
