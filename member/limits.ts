@@ -145,6 +145,9 @@ export const MEMBER_LIMITS = {
   pieceBytes: 1_572_864,
   /** The pause between steps while watchers catch up from the backend. */
   catchUpPauseMs: 0,
+  /** Previous values that do not fit into memory are read again this often, before their watchers are cancelled. */
+  catchUpRetries: 3,
+  catchUpRetryMs: 1000,
   /**
    * While clients are waiting, a full backend scan runs for `longReadTurnMs`, then pauses for `longReadRestShare` times
    * its running time, but at most `longReadRestMs`.

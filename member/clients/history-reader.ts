@@ -16,12 +16,14 @@ export interface HistoryOptions {
   readonly maxBytes: number;
   /** Reports whether to load the previous value of a key. If not, it is empty. */
   readonly wantsPrevious: (key: string) => boolean;
+  /** Whether previous values that do not fit now count as too large. */
+  readonly isLastTry: boolean;
 }
 
 export interface History {
   /** The events of the first whole revisions. */
   readonly batches: readonly RevisionEvents[];
-  /** Whether the one revision has previous values that can never fit into memory. They are then empty. */
+  /** Whether the one revision has previous values that are too large for the memory. They are then empty. */
   readonly isTooLarge: boolean;
 }
 
@@ -30,7 +32,7 @@ export interface History {
  * now. Errors: see fetchRevisions.
  */
 export async function readHistory(rows: readonly HistoryRow[], options: HistoryOptions): Promise<History> {
-  const { writer, budget, maxBytes } = options;
+  const { writer, budget, maxBytes, isLastTry } = options;
   const plannedAt = writer.machine.compactRevision;
   const fitting = Math.floor(maxBytes / (2 * writer.machine.largestValueBytes));
   const pieceRows = Math.min(ROWS_PER_READ.most, Math.max(ROWS_PER_READ.least, fitting));
@@ -41,13 +43,15 @@ export async function readHistory(rows: readonly HistoryRow[], options: HistoryO
     const start = events.length;
     if (2 * bytes > maxBytes && rows[start]?.main !== rows[0]?.main) break;
     // A deletion can have more previous values than there is memory. Each counts again in the response.
-    if (2 * previousBytes > budget.headroomBytes && rows[start]?.main === rows[0]?.main) {
+    const isShort = previousBytes > maxBytes && !budget.fits('responses', 2 * previousBytes);
+    const isTooLarge = 2 * previousBytes > budget.headroomBytes || (isShort && isLastTry);
+    if (isTooLarge && rows[start]?.main === rows[0]?.main) {
       const first = rows.filter(({ main }) => main === rows[0]?.main);
       events.length = 0;
       const bare = await eventsOf(first, { read, wantsPrevious: () => false });
-      return { batches: batchesOf(first, bare), isTooLarge: true };
+      return { batches: batchesOf(first, bare), isTooLarge };
     }
-    if (previousBytes > maxBytes && !budget.fits('responses', 2 * previousBytes)) break;
+    if (isShort) break;
     for (const each of await eventsOf(rows.slice(start, start + pieceRows), { ...options, read })) {
       events.push(each);
       previousBytes += each.event.prevKv?.length ?? 0;

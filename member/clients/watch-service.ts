@@ -35,6 +35,8 @@ export class WatchService {
   readonly #wake = new Map<HubStream, () => void>();
   readonly #claim: Claim;
   #catchingUp = false;
+  /** The revision whose previous values did not fit into memory, the number of tries, and the time of the next. */
+  #unfit: { readonly revision: number; readonly tries: number; readonly retryAtMs: number } | undefined;
   readonly #tickListeners = new Set<() => void>();
   #stopped = false;
 
@@ -166,16 +168,22 @@ export class WatchService {
 
   /** Serves one step, and reports whether there was memory for it. */
   async #serve(step: Extract<CatchUp, { type: 'read' }>): Promise<boolean> {
-    const { replica, budget } = this.#options;
+    const { replica, budget, clock } = this.#options;
     const { from, to, maxRevisions, maxBytes, prevKv } = step;
-    if (!budget.fits('responses', maxBytes)) return false;
+    const { tries = 0, retryAtMs = 0 } = this.#unfit?.revision === from ? this.#unfit : {};
+    if (clock.nowMs() < retryAtMs || !budget.fits('responses', maxBytes)) return false;
     const wantsPrevious = (key: string): boolean => prevKv && this.#hub.wantsPrevious?.(key) === true;
     try {
       const rows = replica.machine.history(from as Revision, to as Revision, maxRevisions);
-      const options = { writer: replica.writer, budget, maxBytes, wantsPrevious };
+      const isLastTry = tries >= MEMBER_LIMITS.catchUpRetries;
+      const options = { writer: replica.writer, budget, maxBytes, wantsPrevious, isLastTry };
       const { batches, isTooLarge } = await readHistory(rows, options);
       const last = batches.at(-1)?.revision;
-      if (last === undefined && rows.length > 0) return false;
+      if (last === undefined && rows.length > 0) {
+        this.#unfit = { revision: from, tries: tries + 1, retryAtMs: clock.nowMs() + MEMBER_LIMITS.catchUpRetryMs };
+        return false;
+      }
+      if (tries > 0) this.#unfit = undefined;
       const isAll = last === rows.at(-1)?.main && batches.length < maxRevisions;
       this.#hub.compacted(replica.machine.compactRevision);
       const through = isAll ? to : (last ?? to);

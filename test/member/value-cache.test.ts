@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { keyBehind } from '../../base/bytes.ts';
 import type { KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
 import { FollowedRange } from '../../member/clients/followed-range.ts';
@@ -157,6 +158,24 @@ test('no request makes a member load more than its memory', TIMEOUT, async () =>
   assert.equal((await received(plain, 24)).flatMap(({ events }) => events).length, 24);
   assert.equal((await received(other, 1)).at(-1)?.canceled, false);
   assert.ok(member.replica.writer.readRows < 16);
+});
+
+test('a watcher is cancelled if its previous values are within the headroom, but never fit', TIMEOUT, async () => {
+  const { member, client } = await alone(0, 64 * MIB);
+  for (let i = 0; i < 12; i++) await put(client, i, i, MIB / 2);
+  const { header } = await client.deleteRange({ ...ALL, prevKv: false });
+  let freeBytes = 6 * MIB;
+  member.budget.fits = (_, bytes) => bytes <= freeBytes;
+  const watchDeletion = () => watchPrevious(client, { startRevision: header?.revision });
+  assert.match((await received(await watchDeletion(), 1)).at(-1)?.cancelReason ?? '', /too large/);
+  assert.ok(member.replica.writer.readRows <= 4 * 12);
+
+  const { readRows } = member.replica.writer;
+  const patient = await watchDeletion();
+  await until(() => member.replica.writer.readRows > readRows);
+  await sleep(200);
+  freeBytes = 16 * MIB;
+  assert.equal((await received(patient, 12)).flatMap(({ events }) => events).length, 12);
 });
 
 test('a followed range has its values, although the cache keeps none', TIMEOUT, async () => {
