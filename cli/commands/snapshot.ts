@@ -60,9 +60,8 @@ function statusCommand(): Command {
     .action(
       async (file: string, options: { readonly writeOut: (typeof formats)[number]; readonly output?: string }) => {
         const { snapshotStatus, statusText } = await import('../run/snapshot-status.ts');
-        process.stdout.write(
-          statusText(await snapshotStatus(resolve(file)), options.output === 'json' ? 'json' : options.writeOut),
-        );
+        const status = await withProgress('Verifying', () => snapshotStatus(resolve(file)));
+        process.stdout.write(statusText(status, options.output === 'json' ? 'json' : options.writeOut));
       },
     );
 }
@@ -92,7 +91,8 @@ Examples:
       throw new UsageError('--dry-run and -o json need --pki; to check a snapshot, run keelson snapshot status');
     const settings = restoreSettings(given);
     const { restoreSnapshot, restoredText } = await import('../../server/archive/snapshot-restore.ts');
-    process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
+    const restored = await withProgress('Restoring', () => restoreSnapshot(resolve(file), settings));
+    process.stdout.write(restoredText(settings, restored));
     if (!given.has('name') && !given.has('data-dir'))
       process.stderr.write('keelson: this is the directory of a plain member. To restore a master, add --pki.\n');
   });
@@ -136,8 +136,13 @@ function importCommand(): Command {
   return command.allowExcessArguments(false).action(async () => {
     const settings = importSettings(given);
     const { importSnapshot, restoredText } = await import('../../server/archive/snapshot-restore.ts');
-    process.stdout.write(restoredText(settings, await importSnapshot(settings)));
+    process.stdout.write(restoredText(settings, await withProgress('Importing', () => importSnapshot(settings))));
   });
+}
+
+async function withProgress<T>(activity: string, work: () => Promise<T>): Promise<T> {
+  const { whileWaiting } = await import('../../server/archive/progress.ts');
+  return whileWaiting(activity, work());
 }
 
 function requireFile(argument: string | undefined): string {

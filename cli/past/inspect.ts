@@ -23,6 +23,7 @@ import type { Flags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
+import { whileWaiting } from '../../server/archive/progress.ts';
 import { type CurrentValues, currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
@@ -60,10 +61,11 @@ export async function inspectSnapshot(
   };
   const problems = new Map<string, number>();
   const report = (problem: string): void => void problems.set(problem, (problems.get(problem) ?? 0) + 1);
-  const { found, revision } = await withValues(resolve(path), async (values) => ({
+  const selected = withValues(resolve(path), async (values) => ({
     found: await select(values, selection, report),
     revision: values.revision,
   }));
+  const { found, revision } = await whileWaiting('Reading the snapshot', selected);
   const { kind, name, output } = selection;
   if (name !== undefined && found.length === 0) throw new ExitError(EXIT.failure, `${kind}/${name} is not in ${path}`);
   if (output === 'text') await write(`${kind === undefined ? summaryText(found, revision) : namesText(found)}\n`);
