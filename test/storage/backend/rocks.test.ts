@@ -226,6 +226,19 @@ test('a database whose damage a compaction has also hit can be replaced in the s
   await rm(directory, { recursive: true });
 });
 
+test('a missing blob file is reported as damage', async () => {
+  const directory = await temporaryDirectory();
+  const path = join(directory, 'db');
+  const backend = await openRocksBackend(nodeDisk, path, 'revisionsApart');
+  await backend.write([{ op: 'put', space: 'revision', key: key('a'), value: Buffer.alloc(100_000) }]);
+  await backend.close();
+  for (const name of await readdir(path)) if (name.endsWith('.blob')) await rm(join(path, name));
+  const damaged = await openRocksBackend(nodeDisk, path, 'revisionsApart');
+  await assert.rejects(damaged.get('revision', key('a')), { code: 'CORRUPT' });
+  await damaged.close();
+  await rm(directory, { recursive: true });
+});
+
 test('a corrupt byte anywhere in a table file is reported as damage by the call that reads it', async () => {
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk);
