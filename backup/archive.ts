@@ -219,8 +219,8 @@ export class Archive {
   }
 
   /** Reads an object to its end. */
-  async check(timeline: Timeline, name: string): Promise<void> {
-    for await (const _ of this.read(timeline, name));
+  async check(timeline: Timeline, name: string, onBytes?: (bytes: number) => void): Promise<void> {
+    for await (const chunk of this.read(timeline, name)) onBytes?.(chunk.length);
   }
 
   /** Returns a timeline from its record, or else from one of its newest bases. */

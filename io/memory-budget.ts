@@ -78,6 +78,16 @@ export class MemoryBudget {
     this.#memberBytes = bytes;
   }
 
+  /** Records that memory without a claim has become garbage, so that the next claim that lacks memory collects it. */
+  dropped(bytes: number): void {
+    this.#gauge?.dropped(bytes);
+  }
+
+  /** Records the buffers of a fast copy, which could exceed the limit between two ticks, and collects them in time. */
+  passed(bytes: number): void {
+    this.#gauge?.passed(bytes);
+  }
+
   /** Reports whether a claim that holds `heldBytes` for this use could take `bytes` more now. */
   fits(use: MemoryUse, bytes: number, heldBytes = 0): boolean {
     const { connections, requests, responses } = this.used;

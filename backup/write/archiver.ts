@@ -118,6 +118,7 @@ export class Archiver {
       files,
       retention,
       createJob,
+      onBytes: (bytes) => member.budget.passed(bytes),
       onFlaw: (flaw) => this.#replaceChain(flaw),
       onLost: () => {
         this.#term = 0;
@@ -136,6 +137,7 @@ export class Archiver {
         if (isNewTerm || this.#hasUrgentEntries) this.#wake();
       },
       lastUpload: () => (this.#term > 0 && this.#position?.isWhole === true && !this.#isBroken ? this.#lastUpload : ''),
+      memoryBytes: () => this.#tail.sizeBytes,
       replaced: () => {
         this.#tail.reset(this.#mark(this.#tail.last.timeMs));
         this.#wake();
@@ -424,10 +426,12 @@ export class Archiver {
 
   async #uploadBase(position: Position, { view, mark, outcome }: StartedBase): Promise<void> {
     const name = baseName(position.timeline.number, mark);
+    const { budget } = this.#member;
     let sizeBytes = 0;
     async function* counted(): AsyncGenerator<Buffer, void> {
       for await (const chunk of baseChunks(view, mark, position.timeline)) {
         sizeBytes += chunk.length;
+        budget.passed(chunk.length);
         yield chunk;
       }
     }

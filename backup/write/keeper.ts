@@ -17,6 +17,8 @@ export interface KeeperParts {
   readonly files: (() => Promise<Files>) | undefined;
   readonly retention: Retention | undefined;
   createJob(name: string, pauseMs: number, retryMs: number): Job;
+  /** Called with the size of each chunk that is read back. */
+  readonly onBytes: (bytes: number) => void;
   /** Asks for a new base. */
   onFlaw(flaw: Flaw): void;
   /** Asks for another timeline. */
@@ -34,7 +36,7 @@ export class Keeper {
   constructor(parts: KeeperParts) {
     const { archive, files, limits, retention, createJob } = parts;
     this.#parts = parts;
-    this.#scrubber = new Scrubber(archive, limits);
+    this.#scrubber = new Scrubber(archive, limits, parts.onBytes);
     this.#files = files !== undefined && archive.isEncrypted ? new FileUploader(archive, files) : undefined;
     this.#pruneMs = Math.min(limits.pruneMs, Math.max(limits.segmentMs, retention?.allMs ?? 0));
     this.jobs = {

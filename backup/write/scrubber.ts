@@ -12,16 +12,19 @@ export interface Flaw {
 }
 
 type ScrubLimits = Pick<ArchiverLimits, 'scrubObjects' | 'scrubBytes' | 'scrubAgain'>;
+type OnBytes = (bytes: number) => void;
 
 /** Reads back the objects of the newest chain, a bounded amount in each round. */
 export class Scrubber {
   readonly #archive: Archive;
   readonly #limits: ScrubLimits;
+  readonly #onBytes: OnBytes;
   /** The size that each object had when it was last read, and the round of that. */
   #read = new Map<string, { readonly sizeBytes: number; readonly round: number }>();
   #round = 0;
 
-  constructor(archive: Archive, limits: ScrubLimits) {
+  constructor(archive: Archive, limits: ScrubLimits, onBytes: OnBytes) {
+    this.#onBytes = onBytes;
     this.#archive = archive;
     this.#limits = limits;
   }
@@ -43,7 +46,7 @@ export class Scrubber {
       return plannedBytes - sizeBytes < scrubBytes;
     });
     for (const { name, sizeBytes } of isBaseDue ? [...due, base] : due) {
-      const flaw = await findFlaw(this.#archive, timeline, name);
+      const flaw = await findFlaw(this.#archive, timeline, name, this.#onBytes);
       if (flaw !== undefined) return flaw;
       this.#read.set(name, { sizeBytes, round });
     }
@@ -58,9 +61,14 @@ export class Scrubber {
 }
 
 /** Reads a whole object with the key that encrypts now. Errors: ArchiveError UNAVAILABLE, NEWER. */
-export async function findFlaw(archive: Archive, timeline: Timeline, name: string): Promise<Flaw | undefined> {
+export async function findFlaw(
+  archive: Archive,
+  timeline: Timeline,
+  name: string,
+  onBytes?: OnBytes,
+): Promise<Flaw | undefined> {
   const attempt = (reader: Archive): Promise<ArchiveError | undefined> =>
-    reader.check(timeline, name).then(
+    reader.check(timeline, name, onBytes).then(
       () => undefined,
       (error: unknown) => {
         if (isUnreadable(error)) return error;

@@ -39,6 +39,8 @@ export interface ReplicaFollower {
   replaced(): void;
   /** Returns the name under which it has last stored entries, or ''. Peers find it in the member's status. */
   lastUpload?(): string;
+  /** Returns the memory of the entries that it retains. */
+  memoryBytes?(): number;
 }
 
 /** This member's copy of the store: the state machine, its backend, and the queue of entries to apply. */
@@ -84,6 +86,11 @@ export class Replica {
   /** Sets the one follower, which sees every change from now on. */
   follow(follower: ReplicaFollower | undefined): void {
     this.#follower = follower;
+  }
+
+  /** The memory that the follower holds. */
+  get followerBytes(): number {
+    return this.#follower?.memoryBytes?.() ?? 0;
   }
 
   /** Queues committed entries. Applying starts now or, if `later` is given, when it calls back. */

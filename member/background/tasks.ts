@@ -84,6 +84,7 @@ export class BackgroundTasks {
     const otherBytes = (): number =>
       context.raft.logBytesAfter(0 as Index) +
       context.snapshots.incomingBytes +
+      member.replica.followerBytes +
       (member.replica.writer.backend.packKeys?.memoryBytes ?? 0);
     this.#watch = new ShortageWatch({
       minFreeDiskBytes: limits.minFreeDiskBytes,
@@ -157,6 +158,8 @@ export class BackgroundTasks {
   /** Called after a batch of entries is applied. */
   applied(): void {
     if (this.#watch.isMemoryAmple) return;
+    // A restored store can exceed the limit of 0.6.0 before the first tick.
+    if (!this.olderMembers.areGone) this.olderMembers.tick();
     this.#memory.sizeCache();
     this.#space.measureMemory();
   }

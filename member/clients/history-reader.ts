@@ -49,6 +49,7 @@ export async function readHistory(rows: readonly HistoryRow[], options: HistoryO
       const first = rows.filter(({ main }) => main === rows[0]?.main);
       events.length = 0;
       const bare = await eventsOf(first, { read, wantsPrevious: () => false });
+      budget.dropped(bytes);
       return { batches: batchesOf(first, bare), isTooLarge };
     }
     if (isShort) break;
@@ -60,6 +61,7 @@ export async function readHistory(rows: readonly HistoryRow[], options: HistoryO
   }
   const batches = batchesOf(rows, events);
   const isCut = rows[events.length]?.main === batches.at(-1)?.revision;
+  if (isCut) budget.dropped(bytes);
   return { batches: isCut ? batches.slice(0, -1) : batches, isTooLarge: false };
 }
 

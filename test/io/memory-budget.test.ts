@@ -120,3 +120,39 @@ test('granted claims never exceed the headroom, and closing them leaves the budg
   });
   fc.assert(property, { seed: Number(process.env['KEELSON_SEED'] ?? 1) });
 });
+
+/** Returns a process of 384 MiB whose garbage stays until a full collection. */
+function littered(garbageBytes: number) {
+  const process = {
+    garbageBytes,
+    residentBytes: () => 200 * MIB + process.garbageBytes,
+    allocatedBytes: () => 100 * MIB + process.garbageBytes,
+    collect: (type: string) => {
+      if (type !== 'minor') process.garbageBytes = 0;
+    },
+  };
+  return process;
+}
+
+test('garbage that was live during the last collection does not block claims once it is reported', () => {
+  const process = littered(0);
+  const budget = fullBudget(process);
+  process.garbageBytes = 100 * MIB;
+  const { collect } = process;
+  process.collect = () => undefined;
+  budget.fits('responses', 8 * MIB);
+  process.collect = collect;
+  assert.equal(budget.fits('responses', MIB), false);
+  budget.dropped(100 * MIB);
+  assert.equal(budget.fits('responses', MIB), true);
+});
+
+test('the buffers of a copy are collected between ticks', () => {
+  const process = littered(0);
+  const budget = fullBudget(process);
+  for (let i = 0; i < 500; i++) {
+    process.garbageBytes += MIB;
+    budget.passed(MIB);
+    assert.ok(process.residentBytes() < 384 * MIB);
+  }
+});

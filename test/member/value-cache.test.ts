@@ -178,6 +178,14 @@ test('a watcher is cancelled if its previous values are within the headroom, but
   assert.equal((await received(patient, 12)).flatMap(({ events }) => events).length, 12);
 });
 
+test('the entries that an archiver retains take the place of cached values', TIMEOUT, async () => {
+  const { member, client } = await alone(64 * MIB, 64 * MIB);
+  for (let i = 0; i < 8; i++) await put(client, i, i, MIB / 2);
+  assert.ok(member.machine.memory().values >= 4 * MIB);
+  member.replica.follow({ applied: () => undefined, replaced: () => undefined, memoryBytes: () => 16 * MIB });
+  await until(() => member.machine.memory().values < 2 * MIB);
+});
+
 test('a followed range has its values, although the cache keeps none', TIMEOUT, async () => {
   const { member, client } = await alone(0);
   const followed = new FollowedRange(storeOf(member), ALL);
