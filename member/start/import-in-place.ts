@@ -29,17 +29,19 @@ export async function importInPlace(config: MemberConfig, io: MemberIo): Promise
   const file = await io.disk.open(databaseOf(config.dataDir), 'read');
   try {
     const sizeBytes = await file.size();
+    // The rows are read for the digest, the import and the index.
+    const onBytes = loadingMeter(io, 3 * sizeBytes);
     await auditBoltFile(file, sizeBytes);
     const reader = await BoltReader.open(file, sizeBytes, { audit: false });
     return await restoreRows(config, io, {
-      token: `${config.initialClusterToken}/${await digestOfRows(reader)}`,
+      token: `${config.initialClusterToken}/${await digestOfRows(reader, onBytes)}`,
       neededBytes: sizeBytes,
       into: 'etcd',
       load: async (backend) => {
-        const imported = await loadEtcdRows(reader, backend, { ...UNCHANGED, onBytes: loadingMeter(io, sizeBytes) });
+        const imported = await loadEtcdRows(reader, backend, { ...UNCHANGED, onBytes });
         // A member that cannot start must not take the place of the original.
         const plan = planMemory(io.memoryLimitBytes);
-        await restoreMachine(backend, { valueCacheBytes: 0 }, { plan, onBytes: loadingMeter(io, sizeBytes) });
+        await restoreMachine(backend, { valueCacheBytes: 0 }, { plan, onBytes });
         return imported;
       },
       confirm: async () => {
@@ -77,12 +79,13 @@ export async function assertEtcdUnchanged({ dataDir }: MemberConfig, { disk }: M
 }
 
 /** The members' files may differ in their pages, although one snapshot was restored into all. */
-async function digestOfRows(reader: BoltReader): Promise<string> {
+async function digestOfRows(reader: BoltReader, onBytes: (bytes: number) => void): Promise<string> {
   const hash = createHash('sha256');
   for await (const rows of importRows(reader, UNCHANGED))
     for (const row of rows) {
       const value = row.op === 'put' ? row.value : '';
       hash.update(`${row.op} ${row.space} ${row.key.length} ${value.length} `).update(row.key).update(value);
+      onBytes(value.length);
     }
   return hash.digest('hex');
 }
