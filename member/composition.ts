@@ -27,6 +27,7 @@ import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
 import { LogCompactor } from './log/log-compactor.ts';
 import { SnapshotTransfer } from './log/snapshot-transfer.ts';
+import { freeBytesAt } from './member-io.ts';
 import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-calls.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers } from './peers/peers.ts';
@@ -392,8 +393,7 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
       member.budget.plan.callBytes / 4,
       config.valueCacheBytes ?? Number.POSITIVE_INFINITY,
     ),
-    spareDiskBytes: async () =>
-      ((await io.freeDiskBytes?.(config.dataDir)) ?? Number.POSITIVE_INFINITY) - MEMBER_LIMITS.sweepFloorBytes,
+    spareDiskBytes: async () => (await freeBytesAt(io, config.dataDir)) - MEMBER_LIMITS.sweepFloorBytes,
     onProgress: (index, doneBytes) => events.report({ type: 'snapshotReceiving', index, doneBytes }),
     isInLog: (index) => context.raft.termOf(index) !== undefined,
     onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
@@ -421,7 +421,7 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
     writer: context.replica.writer,
     backends: context.opened.backends,
     limits: member.limits,
-    freeBytes: async () => member.io.freeDiskBytes?.(member.config.dataDir),
+    freeBytes: () => freeBytesAt(member.io, member.config.dataDir),
     beforeSweep: (revision) => context.checkpointer.beforeSweep(revision),
     onEvent: (event) => events.report(event),
     onFailure: (error) => events.onFailure(error),

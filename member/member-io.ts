@@ -28,3 +28,8 @@ export interface MemberIo {
   /** Hints that the member is idle and expects a message very soon, so that its thread may poll instead of sleeping. */
   readonly expectMessage?: () => void;
 }
+
+/** Returns the free space for a path, or Infinity if the system does not report it. */
+export async function freeBytesAt(io: Pick<MemberIo, 'freeDiskBytes'>, path: string): Promise<number> {
+  return (await io.freeDiskBytes?.(path).catch(() => undefined)) ?? Number.POSITIVE_INFINITY;
+}

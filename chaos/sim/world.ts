@@ -305,7 +305,7 @@ export class World {
       initialClusterToken: 'sim',
       serverVersion: '3.6.0',
       checkpointsLeases: this.plan.seed % 3 === 0,
-      valueCacheBytes: own.pick(CACHE_BYTES),
+      valueCacheBytes: own.pick(READS_MEMORY.includes(this.plan.profile) ? [Number.POSITIVE_INFINITY] : CACHE_BYTES),
       tickMs,
       limits: {
         ...limits,
@@ -435,6 +435,9 @@ function initialMember(name: string): InitialMember {
 
 /** From no value at all to every one. */
 const CACHE_BYTES = [0, 100, 400, 2000, Number.POSITIVE_INFINITY];
+
+/** The profiles that find the controllers' leader by its value in a member's memory. */
+const READS_MEMORY: readonly Plan['profile'][] = ['degraded-master', 'degraded-masters', 'silent-master'];
 
 /** The events after which a member stops serving. */
 const ENDS: ReadonlySet<MemberEvent['type']> = new Set(['failed', 'forgotten', 'diskFull', 'fenced', 'removed']);

@@ -7,6 +7,7 @@ import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { deadlineOf, pause, withDeadline } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
+import { freeBytesAt } from '../member-io.ts';
 import type { MemberEvent } from '../observer.ts';
 import { CheckpointFile, removeCheckpoint } from '../start/checkpoint.ts';
 import { markDamaged } from '../start/marks.ts';
@@ -136,7 +137,7 @@ export class Checkpointer {
 
   async #assertSpace(): Promise<void> {
     const { io, config, machine, limits } = this.#member;
-    const freeBytes = (await io.freeDiskBytes?.(config.dataDir)) ?? Number.POSITIVE_INFINITY;
+    const freeBytes = await freeBytesAt(io, config.dataDir);
     const memory = machine.memory();
     if (freeBytes < 2 * (indexBytesOf(memory) + memory.spare + limits.minFreeDiskBytes))
       throw new StoreError('NO_SPACE', 'the disk has too little free space for it');

@@ -18,8 +18,8 @@ export interface SpaceReclaimerOptions {
   readonly writer: BackendWriter;
   readonly backends: BackendDirectory;
   readonly limits: Pick<MemberLimits, 'sweepRows' | 'copyFromBytes' | 'minFreeDiskBytes'>;
-  /** Returns the free disk space, or undefined if the system does not report it. */
-  readonly freeBytes: () => Promise<number | undefined>;
+  /** Returns the free disk space, which is infinite if the system does not report it. */
+  readonly freeBytes: () => Promise<number>;
   /** Called before rows up to `revision` are deleted in place. */
   readonly beforeSweep: (revision: Revision) => Promise<void>;
   readonly onEvent: (event: MemberEvent) => void;
@@ -122,7 +122,7 @@ export class SpaceReclaimer {
     const totalBytes = await backend.storedBytes('revision', { to });
     const isTight = !(await this.#hasRoomToRewrite(backend, to));
     const deadBytes = totalBytes - machine.size().liveBytes;
-    const isShort = (await this.#freeBytes()) < 2 * limits.minFreeDiskBytes;
+    const isShort = (await this.#options.freeBytes()) < 2 * limits.minFreeDiskBytes;
     if (!isAskedFor && !isShort && !isWorth(deadBytes, totalBytes)) return;
     const startMs = clock.nowMs();
     const options = {
@@ -133,7 +133,7 @@ export class SpaceReclaimer {
       isStopped: () => this.#stopped,
       onBytes: progressMeter(clock, (doneBytes) => onEvent({ type: 'storeSweeping', doneBytes, totalBytes })),
     };
-    const hasSpace = async (): Promise<boolean> => (await this.#freeBytes()) > 2 * limits.minFreeDiskBytes;
+    const hasSpace = async (): Promise<boolean> => (await this.#options.freeBytes()) > 2 * limits.minFreeDiskBytes;
     const isCopied = !isTight && totalBytes >= limits.copyFromBytes;
     const copied = isCopied ? await moveToLiveCopy({ ...this.#options, ...options, hasSpace }) : undefined;
     const rows = copied ?? (await this.#sweep(new Sweep({ backend, machine }, options), revision, { to }));
@@ -146,7 +146,7 @@ export class SpaceReclaimer {
     await beforeSweep(revision);
     if (await this.#hasRoomToRewrite(writer.backend, to)) await sweep.all();
     else {
-      const neededBytes = await sweep.byExtents(() => this.#freeBytes());
+      const neededBytes = await sweep.byExtents(() => this.#options.freeBytes());
       if (neededBytes > 0) onEvent({ type: 'spaceNotReclaimed', neededBytes, advice: ADVICE });
     }
     return sweep.rows;
@@ -160,11 +160,7 @@ export class SpaceReclaimer {
       backend.storedBytes('revision', { from: to }),
     ]);
     const keptBytes = Math.min(totalBytes, writer.machine.size().liveBytes + laterBytes);
-    return (await this.#freeBytes()) > keptBytes * MEMBER_LIMITS.copySpaceFactor + 2 * limits.minFreeDiskBytes;
-  }
-
-  async #freeBytes(): Promise<number> {
-    return (await this.#options.freeBytes()) ?? Number.POSITIVE_INFINITY;
+    return (await this.#options.freeBytes()) > keptBytes * MEMBER_LIMITS.copySpaceFactor + 2 * limits.minFreeDiskBytes;
   }
 
   async #reclaim(revision: Revision): Promise<void> {

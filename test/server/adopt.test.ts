@@ -208,7 +208,7 @@ test("etcd's variables count as flags, and its file replaces both", () => {
 
 test('every flag of etcd 3.5 to 3.7 has a fate', () => {
   const isOwn = (name: string): boolean =>
-    name in DECLARED_SETTINGS || /^(?:backup-|takeover-|grpc-transport|busy-poll)/.test(name);
+    name in DECLARED_SETTINGS || /^(?:backup-|takeover-|grpc-transport|busy-poll|value-cache)/.test(name);
   const unknown = Object.entries(MEMBER_SETTINGS).filter(
     ([name, row]) => !isOwn(name) && !('renamed' in row) && !ruleOf('etcd', name),
   );
