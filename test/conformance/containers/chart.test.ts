@@ -105,7 +105,7 @@ step('a new version waits for a member that is down, repairs it first, and then 
   await deploy({ replicas: 4 });
   await kubernetes.until('keelson-3 says why it waits', async () => {
     const pod = (await listPods())[3] ?? assert.fail('there is no fourth Pod');
-    assert.match(await get(pod, '/readyz'), /^503 .*3 of its 3 voters run \(keelson-0 /s);
+    assert.match(await get(pod, '/readyz'), /^503 .*the voter keelson-0 does not run/s);
   });
   const refused = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`, '--set=replicas=3');
   assert.notEqual(refused.code, 0);
