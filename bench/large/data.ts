@@ -9,12 +9,14 @@ import {
   type KeyValue,
   type RangeRequest,
 } from '../../proto/gen/etcd.ts';
-import { call, keyOf } from '../growth/fill.ts';
+import { CallError, call, keyOf } from '../growth/fill.ts';
 import type { GrpcConnection } from '../grpc-connection.ts';
 import { openAll } from '../load.ts';
 
 export const VALUE_BYTES = 10_000;
 const CLIENTS = 32;
+const UNAVAILABLE = 14;
+const ATTEMPTS = 10;
 const NOISE_BYTES = 64 * 1024 ** 2;
 /** A prime that is larger than any number of keys, so its multiples visit every key once. */
 const STRIDE = 104_395_303;
@@ -32,7 +34,7 @@ export class Data {
   async fill(urls: readonly string[]): Promise<void> {
     let next = 0;
     await withClients(urls, async (connection) => {
-      while (next < this.keys) await this.put(connection, (next++ * STRIDE) % this.keys);
+      while (next < this.keys) await this.putPatiently(connection, (next++ * STRIDE) % this.keys);
     });
   }
 
@@ -43,6 +45,17 @@ export class Data {
   put(connection: GrpcConnection, n: number): Promise<void> {
     const request = encodePutRequest({ ...EMPTY_PUT_REQUEST, key: keyOf(n), value: this.#valueOf(n) });
     return call(connection, '/etcdserverpb.KV/Put', request);
+  }
+
+  /** Repeats a put that timed out, as happens to a member that is short of page cache. */
+  async putPatiently(connection: GrpcConnection, n: number): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.put(connection, n);
+      } catch (error) {
+        if (!(error instanceof CallError && error.status === UNAVAILABLE) || attempt === ATTEMPTS) throw error;
+      }
+    }
   }
 
   /** Returns the keys of a range. Rejects if a value is wrong. */

@@ -7,7 +7,7 @@ import {
 import { client } from '../../test/kit/cluster.ts';
 import { eventually } from '../../test/kit/wait.ts';
 import { installClients } from '../clients.ts';
-import { ALL } from '../growth/fill.ts';
+import { ALL, CallError } from '../growth/fill.ts';
 import { GrpcConnection } from '../grpc-connection.ts';
 import { markdown, median, pairRatios, spreadText } from '../report.ts';
 import { orderIn } from '../rounds.ts';
@@ -25,7 +25,7 @@ type Found = Partial<Record<keyof typeof ROWS, number>>;
 
 const LOAD_SECONDS = 8;
 /** etcd counts the remaining keys for each page, so a whole list of a large store would take it very long. */
-const LIST_SECONDS = 30;
+const LIST_SECONDS = 15;
 
 export interface Size {
   readonly megabytes: number;
@@ -61,12 +61,12 @@ export async function measureRates({ megabytes, limitMib, rounds, log }: Size): 
 
 function cellOf(values: readonly (number | undefined)[]): string {
   const measured = values.filter((value) => value !== undefined);
-  const killed = values.length - measured.length;
+  const failed = values.length - measured.length;
   const figure = measured.length === 0 ? [] : [Number(median(measured).toPrecision(3)).toLocaleString('en')];
-  return [...figure, ...(killed === 0 ? [] : [`killed in ${killed} of ${values.length} rounds`])].join('; ');
+  return [...figure, ...(failed === 0 ? [] : [`failed in ${failed} of ${values.length} rounds`])].join('; ');
 }
 
-/** Leaves out the loads that follow once the kernel has killed the member. */
+/** Leaves out the remaining loads once a call has failed, or the kernel has killed the member. */
 async function measureSide(stage: Stage, command: readonly string[], data: Data): Promise<Found> {
   const urls = stage.layouts.map(({ clientUrl }) => clientUrl);
   const found: Found = {};
@@ -88,6 +88,7 @@ async function measureSide(stage: Stage, command: readonly string[], data: Data)
       connection.close();
     }
   } catch (error) {
+    if (error instanceof CallError) return found;
     await eventually('a kill', () => stage.groups[0]?.wasKilled, { timeoutMs: 2000 }).catch(() =>
       Promise.reject(error),
     );
@@ -137,8 +138,8 @@ async function watchedRate(connection: GrpcConnection, urls: readonly string[], 
   connection.send(stream, encodeWatchRequest({ requestUnion: { case: 'createRequest', createRequest } }));
   await eventually('the watch', () => seen.isCreated);
   const startMs = performance.now();
-  const updates = await repeat(urls, (each) => data.put(each, data.anyKey()));
-  await eventually('all events', () => seen.events === updates || seen.isEnded, { timeoutMs: 120_000, everyMs: 10 });
+  const updates = await repeat(urls, (each) => data.putPatiently(each, data.anyKey()));
+  await eventually('all events', () => seen.events >= updates || seen.isEnded, { timeoutMs: 120_000, everyMs: 10 });
   if (seen.isEnded) throw new Error('the watch has ended');
   return updates / secondsSince(startMs);
 }
