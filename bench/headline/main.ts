@@ -86,7 +86,7 @@ async function versionOf({ child, exited, output }: Running): Promise<string> {
 
 /** Describes this run, and keeps the sections of `saved`. Errors: UsageError if they are not comparable. */
 async function beginResults(args: readonly string[], scale: number, saved: Headline | undefined): Promise<Headline> {
-  installClients();
+  installClients({ needsAll: true });
   const programs = [start(client('ETCD'), ['--version']), spawnKubeProgram('kube-apiserver', ['--version'])];
   const [etcd, kubernetes] = await Promise.all(programs.map(versionOf));
   const { date, commit, command } = stampOf(args);
