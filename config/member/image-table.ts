@@ -100,7 +100,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
       ...['MY_STS_NAME', 'MY_POD_NAME'],
     ],
     fate: 'harmless',
-    text: 'They tell the scripts how to add and remove members. Declared members join by themselves, and never leave.',
+    text: 'They control how the scripts add and remove members. Declared members join by themselves, and never leave.',
   },
   {
     names: [

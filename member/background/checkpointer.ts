@@ -79,7 +79,7 @@ export class Checkpointer {
     void this.#inTurn(() => removeCheckpoint(io.disk, config.dataDir)).catch(() => undefined);
   }
 
-  /** Makes the next start distrust the backend. From the other rows, it could not tell that one is missing. */
+  /** Makes the next start distrust the backend. From the other rows, it could not detect that one is missing. */
   rowMissing(reason: string): void {
     const { io, config } = this.#member;
     if (!this.#isDamaged) void this.#inTurn(() => markDamaged(io.disk, config, reason)).catch(() => undefined);

@@ -25,7 +25,7 @@ interface Pass {
 }
 
 /**
- * Slowly reads all revisions, so that the backend reports damage to rows that no client reads. While the cache has room
+ * Slowly reads all revisions, so that the backend reports damage to rows that no client reads. While the cache has space
  * for all the values that it lacks, as after a start from a checkpoint, it reads faster and fills the cache.
  */
 export class Scrubber {

@@ -34,7 +34,7 @@ const ADVICE = 'enlarge the volume, or delete more keys and compact again';
  * rewriting the rest, in pieces, and for a limited fraction of the time. Writes continue meanwhile.
  *
  * In a packed backend the dead rows still exist. They are left out of a copy (`live-copy.ts`), or deleted in place if
- * the backend is small or the disk has no room for a copy (`sweep.ts`).
+ * the backend is small or the disk has no space for a copy (`sweep.ts`).
  */
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;

@@ -49,7 +49,7 @@ export class Sweep {
   }
 
   /**
-   * Frees one extent after the other, so that a nearly full disk needs room only for the live rows of one. Returns the
+   * Frees one extent after the other, so that a nearly full disk needs space only for the live rows of one. Returns the
    * free space that the first extent left out would need, or 0 if none is left out.
    */
   async byExtents(freeBytes: () => Promise<number>): Promise<number> {

@@ -79,7 +79,7 @@ const FOLDERS = ['', 'snapshots', 'wal', 'backend', 'backend/2024', 'restoring',
   'wal.old',
 ]);
 const FILES = ['monday.db', '2024-01-01.snap', 'notes.txt', '.keep', '1.wal', 'FORMAT.txt', 'REMOVED.md'];
-/** Only the content tells these from Keelson's, and only in a directory without a member. */
+/** Only the content distinguishes these from Keelson's, and only in a directory without a member. */
 const LOOKALIKES = ['FORMAT', 'FOUNDING', 'REJOIN', 'ASIDE', 'REMOVED', 'checkpoint', 'backend/CURRENT'].concat([
   'backend/1/CURRENT',
   'wal/0000000000000001.wal',
