@@ -1,17 +1,24 @@
 import { median } from '../report.ts';
 import { formatValues } from './page.ts';
 import { numbersOf, rankSamples } from './ratios.ts';
-import type { Headline, Sample } from './results.ts';
+import type { Headline, Sample, Unit } from './results.ts';
 import { SECTIONS } from './sections.ts';
 
-/** The figures by which a user decides: a section, a pattern for the row's name, and a label in which `$&` is that name. */
+/**
+ * The figures by which a user decides: a section, a pattern for the row's name, and a label in which `$&` is that name.
+ * A killed process is the easiest failure to detect, so each such row has a silent failure beside it.
+ */
 const CHOSEN: readonly (readonly [string, RegExp, string])[] = [
-  ['master', /^pause of writes$/, 'Pause of writes when a master is killed'],
+  ['leader', /^leader killed$/, "Pause of writes if the store's leader is killed"],
+  ['leader', /^leader frozen$/, "Pause of writes if the store's leader is frozen"],
+  ['master', /^pause of writes$/, 'Pause of writes if the leading master is killed'],
+  ['faults', /^leader unplugged$/, 'Longest stall if the leading master is unplugged'],
   ['ordinary', /^create [\d,]+ Pods$/, 'Time to $&'],
-  ['ordinary', /^list the Pods in JSON$/, 'Time to $&'],
   ['ordinary', /^idle memory, empty$/, 'Memory of an empty control plane'],
   ['store', /^puts, [\d,]+ clients$/, 'The store: $&'],
 ];
+
+const LARGER_UNITS: Partial<Record<Unit, Unit>> = { µs: 'ms', ms: 's' };
 
 const LAYOUT = { width: 840, margin: 20, panelWidth: 410, panelHeight: 104, nameWidth: 84, barWidth: 220 } as const;
 
@@ -50,8 +57,14 @@ export function choosePanels({ sections }: Headline): readonly Panel[] {
 function barsOf({ unit, ours = [], theirs = [] }: Sample, sides: readonly string[]): Panel['bars'] {
   return [ours, theirs].map((figures, i) => {
     const value = median(numbersOf(figures));
-    return { side: sides[i] ?? '', value, text: formatValues([value], unit) };
+    return { side: sides[i] ?? '', value, text: formatReadably(value, unit) };
   });
+}
+
+/** Formats a figure, and a long duration in the next larger unit: 11 s instead of 11,000 ms. */
+function formatReadably(value: number, unit: Unit): string {
+  const larger = LARGER_UNITS[unit];
+  return larger !== undefined && value >= 1000 ? formatReadably(value / 1000, larger) : formatValues([value], unit);
 }
 
 /** Returns the chart's figures as text, for readers who cannot see it. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseXml } from '@rgrove/parse-xml';
-import { choosePanels, drawChart } from '../../bench/headline/chart.ts';
+import { choosePanels, describePanels, drawChart } from '../../bench/headline/chart.ts';
 import { formatPage, formatRow } from '../../bench/headline/page.ts';
 import { updateReadme } from '../../bench/headline/readme.ts';
 import { type Headline, joinSamples, type Sample } from '../../bench/headline/results.ts';
@@ -56,7 +56,7 @@ test('the page and the README derive the cores and the cost of a second Node fro
   };
   const [page, readme] = [formatPage(results).join('\n'), updateReadme(read('README.md'), results)];
   assert.match(page, /^\| create Pods \| 30 µs \| 150 µs \| 1,200 µs \| 8\.0 \| 6,700\/s \|$/m);
-  assert.match(readme, /Kubernetes needs\s+\[3 to 8 cores\]/);
+  assert.match(readme, /Kubernetes needs an estimated \[3 to 8 cores\]/);
   assert.match(
     page.replaceAll('\n', ' '),
     /Node 20\.1\.0, a master needs 1\.5 to 2 times .* has 1 of \d+ ratios below 1, instead of 0/,
@@ -73,7 +73,16 @@ test('the published chart is what the results generate, and lacks no row', () =>
   const panels = choosePanels(PUBLISHED);
   assert.equal(read('docs/benchmarks/results.svg'), drawChart(panels));
   const weakest = { samples: [{ ...COST, ours: [null] }], failures: [], seconds: 1 };
-  assert.equal(choosePanels({ ...PUBLISHED, sections: { ...PUBLISHED.sections, leader: weakest } }).length, 6);
+  assert.equal(choosePanels({ ...PUBLISHED, sections: { ...PUBLISHED.sections, restore: weakest } }).length, 8);
+});
+
+test('the chart has the frozen leader beside the killed one, and long durations in seconds', () => {
+  const samples: readonly Sample[] = [
+    { name: 'leader frozen', unit: 'ms', ours: [11_000], theirs: [1400] },
+    { name: 'leader killed', unit: 'ms', ours: [55], theirs: [1600] },
+  ];
+  const panels = choosePanels({ ...SETTING, sections: { leader: { samples, failures: [], seconds: 1 } } });
+  assert.match(describePanels(panels), /killed: Keelson 55 ms, etcd 1\.6 s\. .*frozen: Keelson 11 s, etcd 1\.4 s\.$/);
 });
 
 test('the chart always has the weakest row, with bars in proportion', () => {

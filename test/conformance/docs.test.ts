@@ -1,10 +1,11 @@
+import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
 import { type Running, run, start } from '../kit/process.ts';
-import { assertAsShown, linkPrograms, MAIN, type Step, skip, stepsOf } from './doc-steps.ts';
+import { assertAsShown, linkPrograms, MAIN, readManual, type Step, skip, stepsOf } from './doc-steps.ts';
 
 const ROOT = process.cwd();
 
@@ -38,12 +39,15 @@ async function withItsPorts(folder: string): Promise<(command: string) => string
     command.replace(/127\.0\.0\.1:(\d+)/g, (all, port: string) => `127.0.0.1:${ports.get(port) ?? all.slice(10)}`);
 }
 
+/** The README runs the checkout's `keelson` with npx. Outside a checkout, npx would ask the registry for it. */
+const withoutNpx = (command: string): string => command.replace(/^npx keelson /, 'keelson ');
+
 async function check(steps: readonly Step[]): Promise<void> {
   const { folder, cluster } = await startedFolder();
   try {
     const real = await withItsPorts(folder);
     // One shell for the page, since its commands export variables. Each output ends with a line that has the exit code.
-    const script = steps.map(({ command }) => `${real(command)}\necho "@@ $?"`).join('\n');
+    const script = steps.map(({ command }) => `${real(withoutNpx(command))}\necho "@@ $?"`).join('\n');
     const { PATH = '' } = process.env;
     const { stdout } = await run('bash', ['-c', `exec 2>&1\n${script}`], {
       cwd: folder,
@@ -81,4 +85,13 @@ describe('the commands of the manual work as printed', { skip }, async () => {
     const steps = texts.flatMap((text) => stepsOf(text, 'test'));
     if (steps.length > 0) it(paths.join(', then '), () => check(steps));
   }
+});
+
+it("the README's chaos finding is that of the tutorial, which chaos-run.test.ts runs", async () => {
+  const searchIn = (page: string): Step =>
+    stepsOf(page, 'chaos').find(({ command }) => command.includes('keelson chaos run')) ?? assert.fail('no chaos run');
+  const readme = searchIn(await readFile(join(ROOT, 'README.md'), 'utf8'));
+  const tutorial = searchIn(readManual('testing/chaos-tutorial.md'));
+  assert.equal(withoutNpx(readme.command), tutorial.command);
+  assert.deepEqual(readme.shown, tutorial.shown.slice(0, 4));
 });
