@@ -206,7 +206,7 @@ export const UPDATED_LEARNER: Difference = {
   area: 'Cluster',
   etcd: '3.5 forgets that a member is a learner when its URLs are updated, in its list of members though not in Raft.',
   keelson: 'It stays a learner.',
-  why: 'A bug of etcd (#21694).',
+  why: 'A bug of etcd.',
   ours: (theirs) =>
     but(theirs, ({ members }) => ({
       members: (members as readonly Fields[]).map((member) =>
@@ -220,7 +220,7 @@ export const FUTURE_PROGRESS: Difference = {
   area: 'Watch',
   etcd: '3.5 responds to a request for progress even if a watcher of the stream starts at a future revision.',
   keelson: 'Responds when the store has reached that revision.',
-  why: 'etcd 3.6 and later do (#20221): no watcher gets a revision before its start revision.',
+  why: 'etcd 3.6 and later do the same: no watcher gets a revision before its start revision.',
   ours: (theirs) => ({ ...theirs, messages: theirs.messages.slice(0, 1) }),
 };
 

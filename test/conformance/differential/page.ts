@@ -2,6 +2,9 @@ import { AREAS, DIFFERENCES } from './differences.ts';
 
 const HEAD = `# Differences from etcd
 
+This reference lists the responses and metrics in which Keelson differs from etcd. To decide on a migration, begin with
+[Before you replace etcd](migrating.md).
+
 This page is generated (\`KEELSON_REWRITE=1 npm test -- rpc/differences\`); do not edit it.
 
 \`npm run acceptance -- conformance/differential\` sends the same requests to a real etcd (Debian's 3.5.16) and to

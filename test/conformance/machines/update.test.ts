@@ -45,7 +45,7 @@ test('the masters get the new package, and keep their Pods', async (t) => {
   const gaps = await application.measure(async () => {
     for (const master of [m1, m2, m3]) {
       await master.type(`ln -s ${deb} keelson.deb`);
-      await reader.follow('operating/upgrading.md#From 0.5.0', { names: { m1: master.name } });
+      await reader.follow('../CHANGELOG.md#Updating from 0.5.0', { names: { m1: master.name } });
       await master.type('test -z "$(sudo find /proc/[0-9]*/exe -lname "*keelson*deleted*" 2>/dev/null)"');
     }
   });
