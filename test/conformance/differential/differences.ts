@@ -37,7 +37,7 @@ const rejects = (code: number, text: string) => (): Answer => ({ code, text, mes
 export const INVALID_SORT: Difference = {
   id: 'invalid-sort',
   area: 'KV',
-  etcd: '3.5 reads a sort order or target that does not exist as none, or as by key.',
+  etcd: '3.5 accepts some invalid sort options. It treats an unknown order as none, and an unknown target as the key, unless it crashes (next row).',
   keelson: 'InvalidArgument, `etcdserver: invalid sort option`.',
   why: 'etcd 3.6 and later do the same.',
   ours: rejects(3, 'etcdserver: invalid sort option'),
@@ -56,7 +56,7 @@ export const INVALID_SORT_TARGET: Difference = {
 export const NEGATIVE_WATCH: Difference = {
   id: 'negative-watch-revision',
   area: 'Watch',
-  etcd: '3.5 creates a watcher from a negative revision, and cancels it a moment later once there was a compaction.',
+  etcd: '3.5 creates a watcher from a negative revision, and cancels it a moment later if the store has ever been compacted.',
   keelson:
     'Created and canceled in one response with watch id -1 and the reason `etcdserver: mvcc: required revision has been compacted`.',
   why: 'etcd 3.6 and later do the same.',
@@ -102,7 +102,7 @@ export const CLIENT_VERSION: Difference = {
   area: 'Wire',
   etcd: '3.5.16 exits with a panic on metadata `client-api-version` that is not UTF-8, sent by any client.',
   keelson: 'InvalidArgument, `etcdserver: invalid client api version`.',
-  why: 'Later releases do the same.',
+  why: 'Later releases of etcd reject it too.',
   ours: rejects(3, 'etcdserver: invalid client api version'),
   endsEtcd: true,
 };
@@ -121,7 +121,7 @@ export const STATUS_FIELDS: Difference = {
   etcd: '3.5.16 reports its own version in Status, but no storage version, quota or downgrade.',
   keelson:
     'Reports the etcd release that it is compatible with, its storage version and quota, and that no downgrade is active. Fields 1000 and 1001 have the size of the live data and its limit.',
-  why: 'Fields of etcd 3.6 and later. API servers need the last two to reject growth before the store is full.',
+  why: 'etcd 3.6 and later have these fields, except 1000 and 1001. API servers need those two to reject growth before the store is full.',
   ours: (theirs, is) =>
     but(theirs, () => ({
       dataBytes: (is.messages[0] as Fields | undefined)?.['dataBytes'],
@@ -146,7 +146,7 @@ export const STORED_HASH: Difference = {
   id: 'stored-hash',
   area: 'Maintenance',
   etcd: '3.5 answers a HashKV of revision 0 or less with the hash that it stored at its first compaction.',
-  keelson: 'Revision 0 is the newest one. The hash of a negative revision covers no rows.',
+  keelson: 'Revision 0 means the newest revision. The hash of a negative revision covers no keys.',
   why: 'etcd 3.6 and later do the same.',
   ours: (_theirs, is) => is,
 };
@@ -155,8 +155,8 @@ export const FILE_HASH: Difference = {
   id: 'file-hash',
   area: 'Maintenance',
   etcd: 'Hash covers the whole database, including the members and the version of its layout.',
-  keelson: 'Hash covers the same rows, in the same way.',
-  why: 'The hashes differ because the members differ. (The snapshot tests hash a file of etcd, and so test the method.)',
+  keelson: 'Hash covers the same data with the same method, but has another value.',
+  why: 'The two clusters in the comparison have different members, and the hash includes them.',
   ours: (theirs, is) => but(theirs, () => ({ hash: (is.messages[0] as Fields | undefined)?.['hash'] })),
 };
 
@@ -165,7 +165,7 @@ export const ALARM_ACTION: Difference = {
   area: 'Maintenance',
   etcd: 'Exits with a panic on an alarm action that does not exist (3.5 to 3.7).',
   keelson: 'Unknown, `etcdserver: unknown method`.',
-  why: 'As etcd rejects a downgrade action that does not exist.',
+  why: 'etcd returns this code and message for a downgrade action that does not exist.',
   ours: rejects(2, 'etcdserver: unknown method'),
   endsEtcd: true,
 };
@@ -175,7 +175,7 @@ export const DOWNGRADE: Difference = {
   area: 'Maintenance',
   etcd: 'Can be downgraded to the minor version before its own.',
   keelson: 'InvalidArgument, `etcdserver: invalid downgrade target version`, for every version.',
-  why: 'There is no older version that reads this data. A snapshot is a way back to etcd.',
+  why: 'No version of etcd can read the data directory. To return to etcd, use a snapshot.',
   ours: rejects(3, 'etcdserver: invalid downgrade target version'),
 };
 

@@ -8,9 +8,9 @@ This reference lists the responses and metrics in which Keelson differs from etc
 This page is generated (\`KEELSON_REWRITE=1 npm test -- rpc/differences\`); do not edit it.
 
 \`npm run acceptance -- conformance/differential\` sends the same requests to a real etcd (Debian's 3.5.16) and to
-Keelson, and compares the status code, message and every field. About 600 requests come from tables (\`steps/\`),
-including malformed ones and membership changes in a cluster of three. Another 900 are random (\`random.ts\`;
-\`KEELSON_SEED=7,8,9\` selects others). The test fails on a difference that is not listed here, and on a listed one that
+Keelson, and compares the status code, message and every field. About 600 requests are fixed,
+including malformed ones and membership changes in a cluster of three. Another 900 are random
+(\`KEELSON_SEED=7,8,9\` selects others). The test fails on a difference that is not listed here, and on a listed one that
 it does not find.
 
 It does not compare:
@@ -24,13 +24,13 @@ It does not compare:
 const TAIL = `
 ## Covered by other tests
 
-| | etcd | Keelson | why |
+| | etcd | Keelson | details in the source |
 |---|---|---|---|
-| Authentication | | as etcd 3.6 and 3.7, where 3.5 differs | \`test/conformance/auth-steps.ts\` lists them |
-| JSON gateway | | as etcd 3.6 and later; errors also have the fields of 3.5 | \`rpc/README.md\` lists them; \`test/conformance/on-etcd/gateway.test.ts\` compares |
+| Authentication | 3.5 differs from later releases | behaves like etcd 3.6 and 3.7 | \`test/conformance/auth-steps.ts\` lists the differences |
+| JSON gateway | 3.5 differs from later releases | behaves like etcd 3.6 and later; errors also have the fields of 3.5 | \`rpc/README.md\` lists the differences; \`test/conformance/on-etcd/gateway.test.ts\` compares |
 | Locks that wait | a campaign whose lease ended while it waited is reported as the leader | it is rejected | \`rpc/README.md\`; \`test/rpc/concurrency.test.ts\` |
 | Metrics | | the metrics that etcd's mixin and its guide use, with the same types and labels | \`test/conformance/metrics.test.ts\` compares |
-| A put that keeps the value of a key which the same transaction deleted | the member exits | \`etcdserver: key not found\` | \`storage/mvcc/txn.ts\` |
+| A put with \`ignore_value\` on a key that the same transaction has deleted | the member exits | \`etcdserver: key not found\` | \`storage/mvcc/txn.ts\` |
 
 ## Metrics that Keelson does not have
 
