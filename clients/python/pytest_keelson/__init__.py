@@ -5,7 +5,8 @@ The fixture ``keelson`` gives each test a `Cluster`. `start_cluster` starts one 
 
 from ._cluster import Cluster, LocalServer, start_cluster
 from ._control import KeelsonError
-from ._faults import Faults, InjectedFault
+from ._faults import Faults, FaultWarning, InjectedFault
+from ._isolation import use_kubeconfig
 from ._types import ClusterOptions, Event, FaultFields, Request, Target
 
 __all__ = [
@@ -13,6 +14,7 @@ __all__ = [
     "ClusterOptions",
     "Event",
     "FaultFields",
+    "FaultWarning",
     "Faults",
     "InjectedFault",
     "KeelsonError",
@@ -20,4 +22,5 @@ __all__ = [
     "Request",
     "Target",
     "start_cluster",
+    "use_kubeconfig",
 ]

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
+from contextlib import ExitStack
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._control import Control
 from ._faults import Faults
+from ._isolation import is_isolated, use_kubeconfig
 from ._process import Process
 from ._types import ClusterOptions, StrPath
 
@@ -22,6 +24,7 @@ def start_cluster(**options: Unpack[ClusterOptions]) -> Cluster:
     """Start a cluster, and return when it is ready. Use it in a ``with`` statement, or call `Cluster.stop`.
 
     It runs the program named by $KEELSON_BIN, or else ``keelson`` from the PATH or /usr/local/bin.
+    With ``keelson_isolate``, the default kubeconfig leads to this cluster until it stops or another one starts.
     """
     process = Process()
     try:
@@ -53,6 +56,9 @@ class Cluster:
         self.etcd_endpoints: list[str] = result["etcdEndpoints"]
         self.ca: str = result["ca"]
         self.faults = Faults(control)
+        self._as_default = ExitStack()
+        if is_isolated():
+            self._as_default.enter_context(use_kubeconfig(self.kubeconfig))
 
     def kubeconfig_of(self, name: str, groups: Sequence[str] = ()) -> str:
         """Return the path of a kubeconfig for a user at whom faults can be aimed.
@@ -104,7 +110,10 @@ class Cluster:
 
     def stop(self) -> None:
         """Stop the cluster and remove its temporary files. Further calls do nothing."""
-        self._process.stop()
+        try:
+            self._as_default.close()
+        finally:
+            self._process.stop()
 
     def __enter__(self) -> Self:
         return self

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Mapping
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
@@ -13,6 +14,10 @@ if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
 
 __tracebackhide__ = True
+
+
+class FaultWarning(UserWarning):
+    """Reports a fault that cannot fire, such as one for a resource that the cluster does not serve."""
 
 
 class Faults:
@@ -27,9 +32,18 @@ class Faults:
         Kinds for the control plane: kill, freeze, partition, lose-quorum, fill-disk, restart, compact, backup, restore.
         Kinds for a ``user``: lose-response, after-write, error, conflict, delay, delay-watch, cut-watch, expire-watch,
         stale-read, cut-off. The program checks kinds and fields, so those of a newer release work too.
+
+        A fault that cannot fire is injected all the same, with a `FaultWarning`.
         """
         fault = to_wire({"kind": kind, **fields})
-        return InjectedFault(self._control, self._control.call("faults.inject", fault=fault))
+        injected = InjectedFault(self._control, self._control.call("faults.inject", fault=fault))
+        if injected.warning is not None:
+            try:
+                warnings.warn(injected.warning, FaultWarning, stacklevel=2)
+            except FaultWarning as warning:
+                # The test may still install the resource, so `-W error` must not fail it.
+                warnings.showwarning(warning, FaultWarning, __file__, 0)
+        return injected
 
     def kill(self, target: Target = "leader") -> InjectedFault:
         """Crash members with their API servers, until the fault is healed."""
@@ -71,6 +85,7 @@ class InjectedFault:
         id: Names the fault in a `Request` or `Event`.
         text: A one-line description.
         masters: The indexes of the members that a fault of the control plane has hit.
+        warning: Why the fault could not fire when it was injected, or None.
     """
 
     def __init__(self, control: Control, result: Mapping[str, Any]) -> None:
@@ -78,6 +93,7 @@ class InjectedFault:
         self.id: int = result["id"]
         self.text: str = result["text"]
         self.masters: list[int] = result["masters"]
+        self.warning: str | None = result.get("warning")
 
     @property
     def fired(self) -> int:

@@ -12,12 +12,13 @@ __tracebackhide__ = True
 
 # Bounds the waits for the program's address and for its exit.
 TIMEOUT_SECONDS = 120
-# Where the manual unpacks the archive. The PATH of an IDE may lack it.
-ARCHIVE_PROGRAM = "/usr/local/bin/keelson"
+# Where the manual unpacks the tarball. The PATH of an IDE may lack it.
+TARBALL_PROGRAM = "/usr/local/bin/keelson"
 HOW_TO_INSTALL = (
-    "Unpack the archive of 0.6.0 or later with `sudo tar -C /usr/local -xzf keelson-VERSION-linux-ARCH.tar.gz`, "
+    "Unpack the tarball of 0.6.0 or later with `sudo tar -C /usr/local -xzf keelson-VERSION-linux-ARCH.tar.gz`, "
     "or unpack it elsewhere and set KEELSON_BIN to its bin/keelson. "
-    "`npm run package` builds the archive in a checkout of Keelson"
+    "`npm run package` builds the tarball in a checkout of Keelson. "
+    "The tarball needs Linux; on other systems, install the npm package"
 )
 
 
@@ -74,4 +75,4 @@ class Process:
 
 
 def _find_program() -> str:
-    return os.environ.get("KEELSON_BIN") or shutil.which("keelson") or shutil.which(ARCHIVE_PROGRAM) or "keelson"
+    return os.environ.get("KEELSON_BIN") or shutil.which("keelson") or shutil.which(TARBALL_PROGRAM) or "keelson"

@@ -59,7 +59,7 @@ class FaultFields(TypedDict, total=False):
     """The first match that is hit, from 1."""
     times: int | Literal["always"]
     """The number of matches that are hit. The default is 1."""
-    code: Literal[409, 429, 500, 503, 504]
+    code: Literal[403, 409, 429, 500, 503, 504]
     """The status of an "error"."""
     retry_after_seconds: int
     """Accompanies the code 429."""

@@ -1,4 +1,4 @@
-"""The fixtures and the marker, which pytest loads through the package's entry point."""
+"""The fixtures, the marker and the option, which pytest loads through the package's entry point."""
 
 from collections.abc import Iterator
 from typing import cast
@@ -6,12 +6,39 @@ from typing import cast
 import pytest
 
 from ._cluster import Cluster, start_cluster
+from ._control import KeelsonError
+from ._isolation import isolate
 from ._types import ClusterOptions
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Register the option."""
+    parser.addini("keelson_isolate", "let the default kubeconfig lead only to test clusters", "bool", default=False)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Isolate the process before conftest.py can import a client."""
+    _isolate_if_asked(early_config)
+
+
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker."""
+    """Register the marker, and isolate again: another plugin or conftest.py may have set $KUBECONFIG."""
     config.addinivalue_line("markers", "keelson(**options): options for the keelson fixture, such as members=3")
+    _isolate_if_asked(config)
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Undo what the imports of the test modules have configured."""
+    _isolate_if_asked(session.config)
+
+
+def _isolate_if_asked(config: pytest.Config) -> None:
+    if config.getini("keelson_isolate"):
+        try:
+            isolate()
+        except KeelsonError as error:
+            raise pytest.UsageError(str(error)) from None
 
 
 @pytest.fixture
