@@ -1,4 +1,5 @@
 import { counted } from '../base/counted.ts';
+import { availableMemoryBytes } from '../io/node/memory.ts';
 import { isAccepted } from './accept.ts';
 import { confirm } from './confirm.ts';
 import type { Repair } from './convergence.ts';
@@ -125,7 +126,7 @@ export class Search {
         const suspect = nextToConfirm(this.#triage, keepsGoing ? this.#oracle.jobs : 1, performance.now());
         if (suspect !== undefined) return this.#confirm(suspect, signal);
         const open = this.#triage.suspects.filter(isOpen);
-        const limit = process.availableMemory() < RUNNER_LIMITS.minFreeBytes ? 1 : RUNNER_LIMITS.maxSuspects;
+        const limit = availableMemoryBytes() < RUNNER_LIMITS.minFreeBytes ? 1 : RUNNER_LIMITS.maxSuspects;
         const isPaused = open.length >= limit || (!keepsGoing && open.some(({ isWaiting }) => !isWaiting));
         const leftMs = this.#deadlineMs - performance.now();
         this.isOutOfTime = this.#repaired.some(({ run }) => 1.5 * (this.#runs[run - 1]?.durationMs ?? 0) > leftMs);

@@ -1,6 +1,7 @@
 import { availableParallelism, cpus } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { availableMemoryBytes } from '../../io/node/memory.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import type { Reference } from '../reference.ts';
 import type { Settings } from '../settings.ts';
@@ -52,7 +53,7 @@ export class Threads {
     const least = Math.min(...shares);
     this.#leastBusy = ready[shares.indexOf(least)];
     // On a saturated machine, more threads are no more capacity.
-    if (idleMs < minIdleCores * admissionMs || process.availableMemory() < minFreeBytes)
+    if (idleMs < minIdleCores * admissionMs || availableMemoryBytes() < minFreeBytes)
       return shares.reduce((sum, share) => sum + share) < maxUtilization;
     if (least >= maxUtilization && ready.length === this.#others.length) await this.#noteUnused(idleMs);
     return least < maxUtilization;

@@ -40,19 +40,22 @@ async function nextPort(): Promise<number> {
     const port = unused.shift();
     if (port !== undefined) return port;
     const first = await claimBlock();
-    unused.push(...Array.from({ length: BLOCK }, (_, i) => first + i));
+    unused.push(...Array.from({ length: BLOCK }, (_, i) => first + i).slice(process.platform === 'linux' ? 0 : 1));
   }
 }
 
 /**
  * Returns the first port of a block. A port looks free until its program listens, and while that is down, so two
- * processes could choose the same one. On Linux, an abstract socket therefore marks the block until this process exits.
+ * processes could choose the same one. A socket therefore marks the block until this process exits: an abstract one
+ * on Linux, and elsewhere one on the block's first port, which is not handed out.
  */
 async function claimBlock(): Promise<number> {
   for (let attempt = 1; ; attempt++) {
     const first = FIRST + BLOCK * randomInt((LAST - FIRST) / BLOCK);
-    if (process.platform !== 'linux' || attempt > CLAIM_ATTEMPTS) return first;
-    const mark = await listen({ path: `\0keelson-ports-${first}` }).catch(() => undefined);
+    if (attempt > CLAIM_ATTEMPTS) return first;
+    const address =
+      process.platform === 'linux' ? { path: `\0keelson-ports-${first}` } : { port: first, host: '127.0.0.1' };
+    const mark = await listen(address).catch(() => undefined);
     mark?.on('connection', (socket) => socket.destroy()).unref();
     if (mark !== undefined) return first;
   }

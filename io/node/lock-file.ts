@@ -3,6 +3,7 @@ import { link, readFile, rename, rm, unlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { DiskError } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
+import { hasLiveSocket } from './lock-socket.ts';
 
 const LOCK_FILE = 'LOCK';
 
@@ -50,7 +51,10 @@ export async function lockByFile(
 /** Returns the pid of the running process that holds `directory`, if it is visible from here. */
 export async function lockHolder(directory: string): Promise<number | undefined> {
   const holder = await ownerIn(join(directory, LOCK_FILE));
-  return typeof holder === 'object' && (await isAlive(holder)) ? holder.pid : undefined;
+  if (typeof holder !== 'object' || !(await isAlive(holder))) return undefined;
+  // Without /proc there is no start time, so after a crash or a reboot the pid may belong to another program.
+  const isGone = holder.start === '' && holder.hasSocket === true && (await hasLiveSocket(directory)) === false;
+  return isGone ? undefined : holder.pid;
 }
 
 async function take(path: string, mine: string, hasSocket: boolean): Promise<void> {

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
-import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises';
+import { mkdtemp, open, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve as resolvePath } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { DiskError } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
@@ -57,6 +57,18 @@ export async function lockBySocket(directory: string): Promise<{ release(): Prom
   } catch (error) {
     await own.release();
     throw error;
+  } finally {
+    await near.close();
+  }
+}
+
+/** Reports whether a process listens on a lock socket in `directory`. Returns undefined if that cannot be checked. */
+export async function hasLiveSocket(directory: string): Promise<boolean | undefined> {
+  const near = await Nearby.of(directory);
+  if (near === undefined) return undefined;
+  try {
+    const names = (await readdir(directory)).filter((name) => NAME.test(name));
+    return (await Promise.all(names.map((name) => near.ask(name)))).some((claim) => claim !== undefined);
   } finally {
     await near.close();
   }
@@ -150,24 +162,35 @@ class OwnSocket {
 /** A path to a directory that is short enough for socket addresses. */
 export class Nearby {
   readonly #path: string;
-  readonly #handle: FileHandle | undefined;
+  readonly close: () => Promise<void>;
 
-  private constructor(path: string, handle?: FileHandle) {
+  private constructor(path: string, close: () => Promise<void> = () => Promise.resolve()) {
     this.#path = path;
-    this.#handle = handle;
+    this.close = close;
   }
 
-  /**
-   * Returns undefined if the path is too long and there is no /proc to shorten it, or on Windows, where such sockets
-   * are not files.
-   */
+  /** Returns undefined if a long path cannot be shortened, or on Windows, where such sockets are not files. */
   static async of(directory: string): Promise<Nearby | undefined> {
     if (process.platform === 'win32') return undefined;
     const longest = join(directory, `LOCK.${'0'.repeat(16)}.binding`);
     if (Buffer.byteLength(longest) <= MAX_ADDRESS_BYTES) return new Nearby(directory);
-    if (process.platform !== 'linux') return undefined;
+    if (process.platform !== 'linux') return Nearby.#throughLink(directory);
     const handle = await open(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-    return new Nearby(`/proc/self/fd/${handle.fd}`, handle);
+    return new Nearby(`/proc/self/fd/${handle.fd}`, () => handle.close());
+  }
+
+  /** Uses /tmp, because $TMPDIR is itself long on macOS. */
+  static async #throughLink(directory: string): Promise<Nearby | undefined> {
+    const folder = await mkdtemp('/tmp/keelson-link-').catch(() => undefined);
+    if (folder === undefined) return undefined;
+    const near = new Nearby(join(folder, 'to'), () => rm(folder, { recursive: true, force: true }));
+    try {
+      await symlink(resolvePath(directory), near.#path);
+      return near;
+    } catch {
+      await near.close();
+      return undefined;
+    }
   }
 
   address(name: string): string {
@@ -198,10 +221,6 @@ export class Nearby {
         resolve({ token, ...(said === '' && !isLate ? LEAVING : claimIn(said)) });
       });
     });
-  }
-
-  async close(): Promise<void> {
-    await this.#handle?.close();
   }
 }
 

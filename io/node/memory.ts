@@ -17,6 +17,15 @@ export const memoryLimitBytes = (): number =>
   Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY, cgroupLimitBytes());
 
 /**
+ * Returns the memory that further work may use. On macOS, older versions of libuv count only unused pages, of which the
+ * file cache leaves almost none (libuv issue 3897). This process may therefore always grow to half of the memory there.
+ */
+export function availableMemoryBytes(): number {
+  const reported = process.availableMemory();
+  return process.platform === 'darwin' ? Math.max(reported, totalmem() / 2 - process.memoryUsage.rss()) : reported;
+}
+
+/**
  * Returns the lowest limit of this process's cgroup and its ancestors, or Infinity. Depending on its version, Node
  * itself reads only the innermost cgroup.
  */
