@@ -74,13 +74,21 @@ export class RandomValues {
     ];
   }
 
-  /** Reports values of Secrets that have changed, although they stay in the same steps of each baseline run. */
+  /**
+   * Reports values that have changed, although they stay in the same steps of each baseline run. Outside a Secret that is
+   * a warning, because the value may identify the process and not the data.
+   */
   findRegenerated(usual: readonly Interval[], actual: Interval): readonly Finding[] {
     const stays = ({ from, to }: Interval, place: Place): boolean => read(from, place) === read(to, place);
     return this.#places
-      .filter((place) => isSecret(place) && read(actual.from, place) && read(actual.to, place))
+      .filter((place) => (isSecret(place) || !isAssigned(place)) && read(actual.from, place) && read(actual.to, place))
       .filter((place) => !stays(actual, place) && usual.every((interval) => stays(interval, place)))
-      .map((place) => findingOf('regenerated', place, 'has a new random value, but keeps its value without faults'));
+      .map((place) =>
+        warningIf(
+          !isSecret(place),
+          findingOf('regenerated', place, 'has a new random value, but keeps its value without faults'),
+        ),
+      );
   }
 }
 
@@ -95,6 +103,9 @@ function differingPlaces([first, second]: readonly Groups[]): readonly Place[] {
       .map((path) => ({ object, path }));
   });
 }
+
+/** Reports whether a value mentions an address or a generated name, which changes whenever its object is replaced. */
+const isAssigned = ({ object, path }: Place): boolean => /<(?!uid>)[a-z-]+>|\*/.test(textAt(object.body, ...path));
 
 const isSecret = ({ object, path }: Place): boolean => object.kind === 'Secret' && path[0] === 'data';
 

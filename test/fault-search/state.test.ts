@@ -192,13 +192,37 @@ describe('data loss', () => {
     { ...object(kind, { name: 'a' }, {}), createRevision },
   ];
   const kept = (value: string) => [copies(value), copies(value)];
+  const identity = (id: string): Snapshot => [map('a', { id }), object('App', { name: 'a' }, { status: { id } })];
+  const address = (host: number): Snapshot => [
+    { ...object('Pod', { name: 'a' }, {}), allocated: [`10.0.0.${host}`] },
+    map('a', { url: `db://10.0.0.${host}:5432` }),
+  ];
+  const identities = (value: string) => [identity(value), identity(value)];
   const lives = (kind: string, last: number) => () => [born(kind, 1), born(kind, last)];
 
   for (const [name, usual, [before = [], after = []], expected] of [
     ['another password', kept, kept('third-value'), []],
     ['a copy that differs', kept, [[], copies('third-value', 'other-value')], ['diverged: ConfigMap default/a']],
     ['an empty password', kept, [[], copies('')], ['different: Secret default/s']],
-    ['a new password', kept, [copies('third-value'), copies('other-value')], ['regenerated: Secret default/s']],
+    [
+      'a new password',
+      kept,
+      [copies('third-value'), copies('other-value')],
+      ['regenerated: Secret default/s', 'warning: regenerated: ConfigMap default/a'],
+    ],
+    [
+      'the address of a new Pod',
+      (value: string) => [address(value.length), address(value.length)],
+      [address(1), address(2)],
+      [],
+    ],
+    ['an identity that stays', identities, identities('third-value'), []],
+    [
+      'a new identity',
+      identities,
+      [identity('third-value'), identity('other-value')],
+      ['warning: regenerated: ConfigMap default/a', 'warning: regenerated: App default/a'],
+    ],
     [
       'a usual rotation',
       (value: string) => [copies(`old-${value}`), copies(value)],
