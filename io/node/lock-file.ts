@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { DiskError } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
 import { hasLiveSocket } from './lock-socket.ts';
+import { statPathOf } from './process-stat.ts';
 
 const LOCK_FILE = 'LOCK';
 
@@ -165,7 +166,7 @@ function parseOwner(text: string): Owner | undefined {
  */
 async function statOf(pid: number): Promise<{ readonly state: string; readonly start: string }> {
   try {
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
+    const stat = await readFile(statPathOf(pid), 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return { state: fields[0] ?? '', start: fields[19] ?? '' };
   } catch {

@@ -1,4 +1,5 @@
 import { readFileSync, readlinkSync } from 'node:fs';
+import { statPathOf } from './process-stat.ts';
 
 const POLL_MS = 200;
 
@@ -28,7 +29,7 @@ function isInOtherSession(parent: number): boolean {
 }
 
 function sessionOf(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+  const stat = readFileSync(statPathOf(pid), 'latin1');
   const [_state, _parent, _group, session] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return Number(session);
 }
