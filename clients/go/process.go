@@ -14,12 +14,13 @@ import (
 const (
 	// processTimeout bounds the waits for the program's address and for its exit.
 	processTimeout = 2 * time.Minute
-	// archiveProgram is where the manual unpacks the archive. The PATH of an IDE may lack it.
-	archiveProgram = "/usr/local/bin/keelson"
+	// tarballProgram is where the manual unpacks the tarball. The PATH of an IDE may lack it.
+	tarballProgram = "/usr/local/bin/keelson"
 
-	howToInstall = "Unpack the archive of 0.6.0 or later with " +
+	howToInstall = "Unpack the tarball of 0.6.0 or later with " +
 		"`sudo tar -C /usr/local -xzf keelson-VERSION-linux-ARCH.tar.gz`, or unpack it elsewhere and set KEELSON_BIN " +
-		"to its bin/keelson. `npm run package` builds the archive in a checkout of Keelson"
+		"to its bin/keelson. `npm run package` builds the tarball in a checkout of Keelson. " +
+		"The tarball needs Linux; on other systems, install the npm package"
 )
 
 // process is a running "keelson test-cluster". It exits when its input closes, and thus with the test's process.
@@ -52,7 +53,7 @@ func findProgram() string {
 	if program := os.Getenv("KEELSON_BIN"); program != "" {
 		return program
 	}
-	for _, name := range []string{"keelson", archiveProgram} {
+	for _, name := range []string{"keelson", tarballProgram} {
 		if program, err := exec.LookPath(name); err == nil {
 			return program
 		}

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, type TestContext, test } from 'node:test';
@@ -11,6 +11,7 @@ import { output, readProc, run, start } from '../../kit/process.ts';
 import { variants } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { goTests } from '../go/programs.ts';
+import { startDecoy } from './decoy.ts';
 import { javaScriptDriver } from './driver.ts';
 import { type Call, MISTAKES, OPTIONS, SCENARIOS } from './scenarios.ts';
 
@@ -87,8 +88,8 @@ for (const [language, line] of Object.entries(DRIVERS)) {
 
   test(`${language} explains a missing or unsuitable program`, TIMEOUT, async (t) => {
     for (const [name, message] of Object.entries({
-      absent: /^cannot run the program: .*absent.*\nUnpack the archive .* KEELSON_BIN/,
-      old: /old is too old, or failed to start\nUnpack the archive .*exit status 2\nkeelson: unknown command/s,
+      absent: /^cannot run the program: .*absent.*\nUnpack the tarball .* KEELSON_BIN/,
+      old: /old is too old, or failed to start\nUnpack the tarball .*exit status 2\nkeelson: unknown command/s,
       future: /^release 9.0.0 does not serve the control interface v1/,
     }))
       await assert.rejects(startDriver(t, line, { KEELSON_BIN: at(name) }).call('start'), { message });
@@ -112,11 +113,54 @@ test("the manual's Go tests pass with controller-runtime", TIMEOUT, async () => 
   for (const name of names) assert.ok(stdout.includes(`--- PASS: ${name} `), stdout);
 });
 
-test("the manual's Python test passes with the official client", TIMEOUT, async () => {
-  await writeFile(at('test_manual.py'), (await examplesOf('docs/testing/python.md', 'python')).join('\n'));
+test("the manual's installation in Go leaves Kubebuilder's image build working", TIMEOUT, async () => {
+  const [project, image] = [at('project'), at('image')];
+  const goIn = (directory: string, ...args: string[]) =>
+    output(run('bash', ['test/conformance/go/go.sh', '-C', directory, ...args], { ...WAIT, env: { GOPROXY: 'off' } }));
+  const copyModule = async (from: string, to: string): Promise<void> => {
+    await mkdir(to);
+    for (const name of ['go.mod', 'go.sum']) await cp(join(from, name), join(to, name));
+  };
+  await copyModule('test/conformance/go', project);
+  await goIn(project, 'mod', 'edit', '-droprequire=keelson.test/keelson', '-dropreplace=keelson.test/keelson');
+  await cp('clients', at('installed/clients'), { recursive: true });
+  const steps = (await examplesOf('docs/testing/go.md', 'sh')).join('\n');
+  await output(run('sh', ['-ec', steps.replaceAll('/usr/local/lib/keelson', at('installed'))], { cwd: project }));
+  await rm(at('installed'), { recursive: true });
+  await goIn(project, 'build', './third_party/keelson');
+  // The Dockerfile runs this command when it has copied only these two files.
+  await copyModule(project, image);
+  await goIn(image, 'mod', 'download');
+});
+
+test("the manual's Python tests reach only their own clusters", TIMEOUT, async (t) => {
+  const decoy = await startDecoy(at('home'));
+  t.after(() => decoy.close());
+  await cp('test/conformance/test-clients/isolation', at('suite'), { recursive: true });
+  await writeFile(at('suite/pytest.ini'), (await examplesOf('docs/testing/python.md', 'ini')).join('\n'));
+  await writeFile(at('suite/test_manual.py'), (await examplesOf('docs/testing/python.md', 'python')).join('\n'));
   const libraries = await output(run(python, ['-c', 'import site; print(site.getsitepackages()[0], end="")']));
-  const env = { ...ENV, PYTHONPATH: `${WHEEL}:${libraries}` };
-  const args = ['-m', 'pytest', '--strict-markers', 'test_manual.py'];
-  const { code, stdout, stderr } = await run('python3', args, { ...WAIT, env, cwd: folder.path });
+  const scratch = await mkdtemp(at('tmp-'));
+  const env = {
+    ...ENV,
+    ...decoy.env,
+    PYTHONPATH: `${WHEEL}:${libraries}:${at('suite')}`,
+    KUBECTL: clientAt('kubectl/usr/bin/kubectl'),
+    TMPDIR: scratch,
+  };
+  // A version manager's `python3` may depend on HOME.
+  const withPytest = await output(run('python3', ['-c', 'import sys; print(sys.executable, end="")']));
+  const args = ['-m', 'pytest', '--strict-markers', '--strict-config', '-p', 'early_plugin'];
+  const { code, stdout, stderr } = await run(withPytest, args, { ...WAIT, env, cwd: at('suite') });
   assert.equal(code, 0, stdout + stderr);
+  assert.match(stdout, /FaultWarning: the fault .* cannot fire/);
+  assert.equal(decoy.connections(), 0);
+  assert.deepEqual(
+    (await readdir(scratch)).filter((name) => name.startsWith('keelson')),
+    [],
+  );
+
+  const control = [...args, '-o', 'keelson_isolate=false', 'test_isolation.py::test_without_a_cluster'];
+  await run(withPytest, control, { ...WAIT, env, cwd: at('suite') });
+  assert.ok(decoy.connections() > 0, 'without the option, the test reaches the decoy');
 });
