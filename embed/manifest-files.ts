@@ -1,6 +1,7 @@
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { userText } from '../base/user-text.ts';
+import { errnoOf } from '../io/node/disk-error.ts';
 import { itemsOf, parseManifests } from './manifests.ts';
 
 const KUSTOMIZATION = /^(?:kustomization\.ya?ml|Kustomization)$/;
@@ -26,7 +27,7 @@ export async function readManifests(paths: readonly string[], options: ReadOptio
 
 async function manifestsAt(path: string, options: ReadOptions): Promise<readonly object[]> {
   const { build, parents = [] } = options;
-  const real = await realpath(path);
+  const real = await realpath(path).catch((error: unknown) => explainAbsence(path, error));
   if (parents.includes(real)) throw new TypeError(`${path}: includes itself`);
   const inner = { ...options, parents: [...parents, real] };
   if ((await stat(path)).isDirectory()) return readManifests(await entriesOf(path), inner);
@@ -37,6 +38,14 @@ async function manifestsAt(path: string, options: ReadOptions): Promise<readonly
   if (build !== undefined) return build(path);
   const resources = documents.flatMap((document) => resourcesOf(document, path));
   return readManifests(resources, inner);
+}
+
+/** Keeps the error's `code`, which callers may test. */
+function explainAbsence(path: string, error: unknown): never {
+  const code = errnoOf(error);
+  if (code !== 'ENOENT' && code !== 'ENOTDIR') throw error;
+  const base = isAbsolute(path) ? '' : ` in ${process.cwd()}`;
+  throw Object.assign(new Error(`cannot read manifests: there is no file or folder "${path}"${base}`), { code, path });
 }
 
 /** Returns the paths to read in a folder. Hidden folders, such as `.git`, are left out. */

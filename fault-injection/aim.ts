@@ -10,6 +10,7 @@ export class Aim implements ActiveFault {
   readonly text: string;
   readonly masters: readonly number[] = [];
   readonly onFired: FaultHook | undefined;
+  warning?: string;
   fired = 0;
   isHealed = false;
   /** The number of requests that wait because of this fault. */

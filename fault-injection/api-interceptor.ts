@@ -1,14 +1,18 @@
+import { denial } from '../apiserver/authz/denial.ts';
 import { ApiError, conflict, internalError, serviceUnavailable, timeout } from '../apiserver/errors.ts';
 import type { Exchange, Filter, Handler } from '../apiserver/filters/exchange.ts';
 import type { Reply } from '../apiserver/handlers/reply.ts';
 import { isObject, type Json } from '../apiserver/scheme/json.ts';
 import { objectKey } from '../apiserver/store/keys.ts';
 import { discard, InterceptedWatch } from './api-watch.ts';
+import { KUBERNETES_WRITES } from './catalogue.ts';
 import type { Admission, InjectorLink, InterceptedCall, RequestFacts, RequestResult } from './link.ts';
 import { isConditional, POSSIBLE_ERRORS, TIMED_OUT } from './possible-errors.ts';
 
 /** Adapts the interception of API requests to a test runner. */
 export interface InterceptorHooks {
+  /** Injects faults without checking that they can fire, for a runner that reports those that did not. */
+  readonly skipsFaultCheck?: boolean;
   /** Returns the name by which a request is recorded and aimed at, if that is not its user's. */
   readonly senderOf?: (exchange: Exchange) => string | undefined;
   /** Sees the requests that the injector lets pass. */
@@ -64,15 +68,13 @@ async function intercepted(exchange: Exchange, next: Handler, call: InterceptedC
 /** Ends a request without a response: the server resets its stream, or with HTTP/1.1 closes its connection. */
 const RESET: Reply = { type: 'tunnel', status: 499, headers: {}, open: async (client) => void client.destroy() };
 
-const WRITES: readonly string[] = ['create', 'update', 'patch', 'delete', 'deletecollection'];
-
 function factsOf(exchange: Exchange, user: string): RequestFacts {
   const { info, query, route, isLongRunning } = exchange;
   const { verb, group, resource, subresource } = info;
   // Reviews and token requests use `create` too, but store nothing.
   const isStored =
     route.type !== 'connect' && subresource !== 'token' && (route.type !== 'objects' || route.definition.stored);
-  const isWrite = info.isResourceRequest && WRITES.includes(verb) && isStored && !query.has('dryRun');
+  const isWrite = info.isResourceRequest && KUBERNETES_WRITES.includes(verb) && isStored && !query.has('dryRun');
   const definition = route.type === 'objects' && isStored ? route.definition : undefined;
   const namespace = definition?.scope === 'Namespaced' ? info.namespace : '';
   return {
@@ -119,7 +121,7 @@ function acceptedRevision({ info: { verb }, query }: Exchange): number | undefin
 }
 
 function resultOf({ info }: Exchange, { status: code, document }: Reply): RequestResult {
-  if (code >= 300 || !WRITES.includes(info.verb) || document === undefined) return { code };
+  if (code >= 300 || !KUBERNETES_WRITES.includes(info.verb) || document === undefined) return { code };
   const object = JSON.parse(String(typeof document === 'function' ? document() : document)) as Json;
   const metadata = isObject(object) ? object['metadata'] : undefined;
   const { name, generateName, resourceVersion } = isObject(metadata) ? metadata : {};
@@ -140,8 +142,10 @@ function forge(rejection: Admission & { type: 'fail' }, exchange: Exchange): Rep
 }
 
 /** Returns a Status with the code, for a fault that may hit any request. */
-function errorOf({ code, retryAfterSeconds = 1 }: Admission & { type: 'fail' }, { info }: Exchange): ApiError {
+function errorOf({ code, retryAfterSeconds = 1 }: Admission & { type: 'fail' }, { info, user }: Exchange): ApiError {
   switch (code) {
+    case 403:
+      return denial({ ...info, user, resourceRequest: info.isResourceRequest }, '');
     case 409:
       return conflict(
         info,

@@ -21,11 +21,18 @@ const text: Check = (value) => (typeof value === 'string' ? undefined : 'a strin
 const everyOf = (value: unknown, isValid: (one: unknown) => boolean): boolean =>
   Array.isArray(value) ? value.length > 0 && value.every(isValid) : isValid(value);
 
-const VERBS: readonly unknown[] = [
-  ...['read', 'write', 'get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection'],
-  ...['range', 'put', 'deleterange', 'txn', 'compact', 'leasegrant', 'leaserevoke', 'leasekeepalive'],
-  ...['leasetimetolive', 'leaseleases', 'lock', 'unlock', 'campaign', 'proclaim', 'resign', 'leader', 'observe'],
+export const KUBERNETES_WRITES: readonly string[] = ['create', 'update', 'patch', 'delete', 'deletecollection'];
+export const KUBERNETES_VERBS: readonly string[] = ['get', 'list', 'watch', ...KUBERNETES_WRITES];
+/** Whether a `txn` is a write depends on its operations. */
+export const ETCD_WRITES: readonly string[] = [
+  ...['put', 'deleterange', 'compact', 'leasegrant', 'leaserevoke'],
+  ...['lock', 'unlock', 'campaign', 'proclaim', 'resign'],
 ];
+export const ETCD_VERBS: readonly string[] = [
+  ...['range', 'watch', 'txn', ...ETCD_WRITES],
+  ...['leasekeepalive', 'leasetimetolive', 'leaseleases', 'leader', 'observe'],
+];
+const VERBS: readonly unknown[] = [...new Set(['read', 'write', ...KUBERNETES_VERBS, ...ETCD_VERBS])];
 
 const FIELDS = {
   user: (value) => (typeof value === 'string' && value !== '' ? undefined : 'a user name'),
@@ -48,7 +55,7 @@ const FIELDS = {
   nth: whole(1),
   times: (value) => (value === 'always' || isWhole(value, 1) ? undefined : 'a whole number from 1, or always'),
   as: oneOf('reset', 'timeout'),
-  code: oneOf(409, 429, 500, 503, 504),
+  code: oneOf(403, 409, 429, 500, 503, 504),
   retryAfterSeconds: whole(1, 3600),
   realistic: oneOf(true, false),
   revision: whole(1),
@@ -82,6 +89,9 @@ export const FAULT_KINDS: Readonly<Record<Fault['kind'], { summary: string; fiel
   'cut-off': { summary: 'block all traffic between a user and the cluster', fields: ['user', 'forMs'] },
 };
 
+/** The other name of `lose-response`, under which `keelson chaos test` reports it. */
+export const LOST_RESPONSE = 'lost-response';
+
 const REQUIRED: readonly Field[] = ['user', 'code'];
 
 const isKind = (kind: unknown): kind is Fault['kind'] => typeof kind === 'string' && Object.hasOwn(FAULT_KINDS, kind);
@@ -91,6 +101,7 @@ export function parseFault(value: unknown): Fault {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new TypeError(`a fault must be an object, not ${JSON.stringify(value)}`);
   const given = new Map(Object.entries(value).filter(([, field]) => field !== undefined));
+  if (given.get('kind') === LOST_RESPONSE) given.set('kind', 'lose-response');
   const kind = given.get('kind');
   if (!isKind(kind))
     throw new TypeError(`unknown fault ${JSON.stringify(kind)}; the kinds are ${Object.keys(FAULT_KINDS).join(', ')}`);

@@ -4,6 +4,7 @@ import { decodeDefragmentResponse, KVService, LockService, type TxnRequest } fro
 import { wireStatusOf } from '../rpc/errors.ts';
 import { httpStatusOf } from '../rpc/gateway/http-status.ts';
 import type { CallContext, MethodHandler, ResponseStream } from '../rpc/service.ts';
+import { ETCD_WRITES } from './catalogue.ts';
 import { connectionReset, InterceptedStream } from './etcd-stream.ts';
 import type { InjectorLink, InterceptedCall, RequestFacts, StreamOrder } from './link.ts';
 import { POSSIBLE_ERRORS } from './possible-errors.ts';
@@ -71,15 +72,12 @@ export function etcdInterceptor(link: InjectorLink, user: string): (handler: Met
 }
 
 const WATCHES: readonly string[] = ['watch', 'observe'];
-const WRITES: readonly string[] = [
-  ...['put', 'deleterange', 'compact', 'leasegrant', 'leaserevoke'],
-  ...['lock', 'unlock', 'campaign', 'proclaim', 'resign'],
-];
 /** The methods whose first field is a key or the name of a lock or election. */
 const NAMED: readonly string[] = ['range', 'put', 'deleterange', 'lock', 'unlock', 'campaign', 'leader', 'observe'];
 
 /** etcd's error in the situation that each code stands for. Conflicts are never aimed at etcd calls. */
 const ERRORS: Readonly<Record<ErrorCode, StoreErrorCode>> = {
+  403: 'AUTH_PERMISSION_DENIED',
   409: 'INTERNAL',
   429: 'TOO_MANY_REQUESTS',
   500: 'LEADER_CHANGED',
@@ -135,7 +133,7 @@ function subjectOf(verb: string, request: Uint8Array | undefined): Pick<RequestF
   const key = txn === undefined ? (NAMED.includes(verb) ? firstField(request) : undefined) : keyOf(txn);
   return {
     name: utf8Text(key?.subarray(0, MAX_NAME_BYTES) ?? new Uint8Array()),
-    isWrite: txn ? writes(txn) : WRITES.includes(verb),
+    isWrite: txn ? writes(txn) : ETCD_WRITES.includes(verb),
   };
 }
 

@@ -2,19 +2,22 @@ import { Aim } from './aim.ts';
 import { type AimedFault, describeFault, parseFault, targetsUser } from './catalogue.ts';
 import { ClientFaults } from './client-faults.ts';
 import type { ControlPlane } from './control-plane.ts';
+import { BUILT_IN_ENDPOINTS, endpointOf, readAddedEndpoints } from './endpoints.ts';
 import { InstanceFaults } from './instance-faults.ts';
 import { INJECT_LIMITS } from './limits.ts';
 import type { InjectorLink } from './link.ts';
+import { canFire, findObstacle } from './obstacle.ts';
 import { FaultRecord } from './record.ts';
 import type {
   ActiveFault,
   ClientFault,
   ControlPlaneFault,
-  Fault,
   FaultEvent,
   FaultHook,
   Faults,
   InjectedFault,
+  LostResponse,
+  Match,
   RecordedRequest,
   Target,
 } from './types.d.ts';
@@ -26,9 +29,17 @@ interface Entry {
   onOver?: () => void;
 }
 
+export interface InjectorOptions {
+  /** Injects faults without checking that they can fire. */
+  readonly skipsCheck?: boolean | undefined;
+  /** Called with the `warning` of each fault that has one. */
+  readonly onWarning?: (text: string) => void;
+}
+
 /** The faults of one cluster; `Faults` documents the methods. */
 export class Injector implements Faults {
   readonly #plane: ControlPlane;
+  readonly #options: InjectorOptions;
   readonly #record = new FaultRecord();
   readonly #clients = new ClientFaults(
     this.#record,
@@ -41,7 +52,8 @@ export class Injector implements Faults {
   readonly #closed = new AbortController();
   #lastId = 0;
 
-  constructor(plane: ControlPlane) {
+  constructor(plane: ControlPlane, options: InjectorOptions = {}) {
+    this.#options = options;
     this.#plane = plane;
     this.#instances = new InstanceFaults(plane, this.#closed.signal);
   }
@@ -55,7 +67,7 @@ export class Injector implements Faults {
     return this.#instances.leader();
   }
 
-  async inject(given: Fault, onFired?: FaultHook): Promise<InjectedFault> {
+  async inject(given: Parameters<Faults['inject']>[0], onFired?: FaultHook): Promise<InjectedFault> {
     this.#closed.signal.throwIfAborted();
     const fault = parseFault(given);
     if (onFired !== undefined && (typeof onFired !== 'function' || !targetsUser(fault)))
@@ -66,6 +78,7 @@ export class Injector implements Faults {
     const entry = this.#active.get(state.id);
     if (entry !== undefined && 'forMs' in fault)
       entry.timer = setTimeout(() => this.#record.guarded(() => this.healOne(state.id)), fault.forMs);
+    if (state instanceof Aim && !this.#options.skipsCheck) await this.#warnIfFutile(state);
     return {
       ...copyOf(state),
       get fired() {
@@ -75,7 +88,7 @@ export class Injector implements Faults {
     };
   }
 
-  aim(user: string, fault: ClientFault, onFired?: FaultHook): Promise<InjectedFault> {
+  aim(user: string, fault: ClientFault | LostResponse, onFired?: FaultHook): Promise<InjectedFault> {
     return this.inject({ ...fault, user }, onFired);
   }
 
@@ -161,6 +174,29 @@ export class Injector implements Faults {
     return aim;
   }
 
+  /** Such a fault is not rejected, because a test may install its resource later. */
+  async #warnIfFutile(aim: Aim): Promise<void> {
+    const obstacle = await this.#obstacleTo(aim.fault);
+    if (obstacle === undefined || aim.fired > 0) return;
+    aim.warning = `the fault "${aim.text}" cannot fire: ${obstacle}`;
+    this.#options.onWarning?.(aim.warning);
+  }
+
+  /** Reads the store last, so that a fault for a program at work is returned before its hook can run. */
+  async #obstacleTo(fault: AimedFault): Promise<string | undefined> {
+    if (canFire(fault, BUILT_IN_ENDPOINTS)) return undefined;
+    const match = fault as Match;
+    const last = this.requests(fault.user).findLast(
+      ({ resource, group, code = 500 }) =>
+        code < 300 && resource === match.resource && !BUILT_IN_ENDPOINTS.some((one) => one.group === group),
+    );
+    if (last !== undefined && canFire(fault, [endpointOf(last)])) return undefined;
+    const kv = this.#instances.anyStore();
+    // Without the list of custom resources, a warning could be false.
+    const added = kv && (await readAddedEndpoints(kv, match).catch(() => undefined));
+    return added && findObstacle(fault, [...BUILT_IN_ENDPOINTS, ...added]);
+  }
+
   async #hitInstances(fault: ControlPlaneFault): Promise<ActiveFault> {
     this.#plane.check?.(fault);
     const instances = await this.#instances.targetsOf(fault);
@@ -185,4 +221,11 @@ export class Injector implements Faults {
   }
 }
 
-const copyOf = ({ id, fault, text, masters, fired }: ActiveFault): ActiveFault => ({ id, fault, text, masters, fired });
+const copyOf = ({ id, fault, text, masters, fired, warning }: ActiveFault): ActiveFault => ({
+  id,
+  fault,
+  text,
+  masters,
+  fired,
+  ...(warning !== undefined && { warning }),
+});

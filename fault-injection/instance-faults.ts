@@ -61,6 +61,11 @@ export class InstanceFaults {
     });
   }
 
+  /** Returns a client of the first member that runs, if any does. */
+  anyStore(): KvClient | undefined {
+    return this.#all.map((i) => this.#storeOf(i)).find((kv) => kv !== undefined);
+  }
+
   /** Returns the instances that a fault hits now. Errors: RangeError, or a timeout if it needs a leader. */
   async targetsOf(fault: ControlPlaneFault): Promise<readonly number[]> {
     switch (fault.kind) {

@@ -8,6 +8,8 @@ export const INJECT_LIMITS = {
   events: 10_000,
   /** The record keeps this many characters of each text of a request. */
   recordedCharacters: 1_024,
+  /** With more CRDs or APIServices, a fault is not checked for whether it can fire. */
+  maxDefinitions: 1_000,
   /** Further users get no etcd endpoints. */
   maxEtcdUsers: 32,
   /** A watch with more bytes held back is cut, as a server does with a client that is too slow. */

@@ -12,7 +12,7 @@ export type Circumstances = Pick<RequestFacts, 'api' | 'verb' | 'isWrite' | 'acc
 interface PossibleError {
   /** Reports whether the error's cause can hit a request to kube-apiserver. */
   readonly canHit: (request: Circumstances) => boolean;
-  /** Returns kube-apiserver's response. Absent if the injector produces the cause instead. */
+  /** Returns kube-apiserver's response. Absent if the injector produces the cause instead, or always sends that one. */
   readonly forge?: (retryAfterSeconds: number) => Reply | ApiError;
   /** The error of an etcd write with the same cause, if there is one. */
   readonly ofEtcd?: StoreErrorCode;
@@ -25,6 +25,8 @@ export const TIMED_OUT = 'request did not complete within the allotted timeout';
  * get the same code for another one. `test/conformance/kube-apiserver/forged-responses.test.ts` provokes each on the real server.
  */
 export const POSSIBLE_ERRORS: Readonly<Record<ErrorCode, PossibleError>> = {
+  // The user lacks a permission. Members of system:masters have all.
+  403: { canHit: ({ handling }) => !handling?.isExempt },
   // Another client has written the object. The server retries an unconditional write itself.
   409: { canHit: ({ isConditional }) => isConditional === true },
   // The request's priority level is full.

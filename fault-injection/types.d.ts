@@ -5,9 +5,9 @@ export interface Faults {
   /** Returns the zero-based index of the store's leader. Waits for an election, and rejects after 30 seconds. */
   leader(): Promise<number>;
   /** Injects a fault, and resolves when it is in effect. Rejects with a TypeError if it is malformed. */
-  inject(fault: Fault, onFired?: FaultHook): Promise<InjectedFault>;
+  inject(fault: Fault | (LostResponse & { readonly user: string }), onFired?: FaultHook): Promise<InjectedFault>;
   /** Short for `inject({ ...fault, user }, onFired)`. */
-  aim(user: string, fault: ClientFault, onFired?: FaultHook): Promise<InjectedFault>;
+  aim(user: string, fault: ClientFault | LostResponse, onFired?: FaultHook): Promise<InjectedFault>;
   /** Short for `inject({ kind: 'kill', target })`. */
   kill(target?: Target): Promise<InjectedFault>;
   /** Short for `inject({ kind: 'partition', target })`. */
@@ -113,7 +113,12 @@ export type ClientFault = Lasting &
     | { readonly kind: 'cut-off' }
   );
 
-export type ErrorCode = 409 | 429 | 500 | 503 | 504;
+/** Another spelling of `lose-response`. Results always have the latter. */
+export type LostResponse = Omit<Extract<ClientFault, { kind: 'lose-response' }>, 'kind'> & {
+  readonly kind: 'lost-response';
+};
+
+export type ErrorCode = 403 | 409 | 429 | 500 | 503 | 504;
 
 /** Called when a client fault hits a request. Except for watches, the request waits for the returned promise. */
 export type FaultHook = (request: RecordedRequest) => unknown;
@@ -127,6 +132,8 @@ export interface ActiveFault {
   readonly masters: readonly number[];
   /** How many requests a client fault has hit so far; 1 for a control-plane fault. */
   readonly fired: number;
+  /** Present if the fault could not fire when it was injected, for example because no such resource was served. */
+  readonly warning?: string;
 }
 
 export interface InjectedFault extends ActiveFault {

@@ -1,3 +1,4 @@
+import { LOST_RESPONSE } from '../fault-injection/catalogue.ts';
 import { isObject, type Json, type JsonObject } from './state/entry.ts';
 
 /** The nth request with this verb and resource that one side sends during a step. Reads count once per object. */
@@ -39,12 +40,14 @@ const OUTAGE_TEXTS = {
 export type Outage = keyof typeof OUTAGE_TEXTS;
 export const OUTAGES = Object.keys(OUTAGE_TEXTS) as readonly Outage[];
 export const REJECTIONS = [500, 409, 429] as const;
+/** A search does not take permissions away, but a replay file may. */
+const STATUSES = [...REJECTIONS, 403] as const;
 const WATCH_ENDINGS = ['expire', 'deliver', 'cut'] as const;
 
 /** A fault, and the write at which it begins. */
 export type Fault = { readonly at: Trigger } & (
   | { readonly kind: 'kill' | 'lose-response' | 'lose-lease' | 'freeze' }
-  | { readonly kind: 'reject'; readonly status: (typeof REJECTIONS)[number] }
+  | { readonly kind: 'reject'; readonly status: (typeof STATUSES)[number] }
   | {
       readonly kind: 'hold-watch';
       readonly resource: string;
@@ -103,7 +106,7 @@ const KINDS = [
 /** Checks a fault of a replay file. Errors: TypeError that names the field. */
 export function parseFault(value: Json, steps: number): Fault {
   const fields = objectOf(value, 'a fault');
-  const kind = oneOf(fields, 'kind', KINDS);
+  const kind = fields['kind'] === LOST_RESPONSE ? 'lose-response' : oneOf(fields, 'kind', KINDS);
   const at = parseTrigger(objectOf(fields['at'], '"at"'), steps);
   switch (kind) {
     case 'kill':
@@ -112,7 +115,7 @@ export function parseFault(value: Json, steps: number): Fault {
     case 'freeze':
       return { kind, at };
     case 'reject':
-      return { kind, at, status: oneOf(fields, 'status', REJECTIONS) };
+      return { kind, at, status: oneOf(fields, 'status', STATUSES) };
     case 'hold-watch': {
       const { through } = fields;
       const until = through === undefined ? {} : { through: parseTrigger(objectOf(through, '"through"'), steps) };

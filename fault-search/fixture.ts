@@ -70,6 +70,7 @@ export class Fixture {
     };
     const hooks: InterceptorHooks = {
       staysPaused: true,
+      skipsFaultCheck: true,
       senderOf: ({ request }) => fixture?.installation?.replicaOf(request.headers.authorization),
       filter: scriptedExec(exec === '' ? undefined : script, () =>
         settings.note('a call of pods/exec failed, because no container runs; --exec scripts the responses'),

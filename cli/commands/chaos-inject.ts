@@ -5,7 +5,7 @@ import type { NamedSetting } from '../../config/describe.ts';
 import type { Table, ValuesOf } from '../../config/setting.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseFlags, type Values } from '../../config/values.ts';
-import { FAULT_KINDS, type Field, parseFault } from '../../fault-injection/catalogue.ts';
+import { FAULT_KINDS, type Field, LOST_RESPONSE, parseFault } from '../../fault-injection/catalogue.ts';
 import type { Commands, Progress } from '../../fault-injection/control-socket.ts';
 import type { ActiveFault, Fault, RecordedRequest } from '../../fault-injection/types.d.ts';
 import { addSettings } from '../flags/add-flags.ts';
@@ -85,13 +85,20 @@ function subcommand(
 function faultCommand(kind: Fault['kind'], summary: string, fields: readonly Field[]): Command {
   const hasHook = kind === 'after-write';
   const own = [...fields.map((field) => FAULT_FLAGS[field]), ...(hasHook ? [RUN] : [])];
-  return subcommand(leafCommand(`chaos inject ${kind}`).description(summary), own, async (flags, ask) => {
+  const command = leafCommand(`chaos inject ${kind}`).description(summary);
+  if (kind === 'lose-response') command.alias(LOST_RESPONSE);
+  return subcommand(command, own, async (flags, ask) => {
     const fault = checked({ kind, ...Object.fromEntries(fields.map((field) => [field, faultField(flags, field)])) });
     if (hasHook && !flags.has('run')) throw new UsageError('--run is required');
     const onProgress = hasHook ? (progress: Progress) => runHook(flags.textOf('run'), progress) : undefined;
     const injected = await ask({ name: 'inject', fault, hasHook }, onProgress);
+    if (!hasHook) printWarning(injected);
     return [injected, `Fault ${injected.id}: ${hasHook ? `fired ${injected.fired}×` : injected.text}`];
   });
+}
+
+function printWarning({ warning }: ActiveFault): void {
+  if (warning !== undefined) process.stderr.write(`keelson: warning: ${warning}\n`);
 }
 
 function checked(fault: object): Fault {
@@ -103,7 +110,10 @@ function checked(fault: object): Fault {
 }
 
 async function runHook(line: string, progress: Progress): Promise<void> {
-  if ('armed' in progress) return void process.stderr.write(`keelson: waiting: ${progress.armed.text}\n`);
+  if ('armed' in progress) {
+    printWarning(progress.armed);
+    return void process.stderr.write(`keelson: waiting: ${progress.armed.text}\n`);
+  }
   const [code] = await once(spawn(line, { shell: true, stdio: ['ignore', 2, 2] }), 'exit');
   if (code !== 0) throw new ExitError(EXIT.failure, `--run: the command failed: ${line}`);
 }

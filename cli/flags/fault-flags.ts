@@ -54,7 +54,7 @@ export const FAULT_FLAGS: Readonly<Record<Field, NamedSetting>> = {
     help: 'how many matching requests are hit, or always (default: 1)',
   },
   as: { name: 'as', type: 'text', value: 'HOW', help: 'what the client sees: reset or timeout (default: reset)' },
-  code: { name: 'code', type: 'text', value: 'CODE', help: '409, 429, 500, 503 or 504 (required)' },
+  code: { name: 'code', type: 'text', value: 'CODE', help: '403, 409, 429, 500, 503 or 504 (required)' },
   retryAfterSeconds: {
     name: 'retry-after',
     type: 'text',

@@ -32,6 +32,9 @@ const (
 	CutOff        Kind = "cut-off"       // Blocks all of the user's traffic.
 )
 
+// LostResponse is another name of [LoseResponse].
+const LostResponse = LoseResponse
+
 // Target selects members with their API servers. It is a [Role] or [Members].
 type Target interface{ isTarget() }
 
@@ -81,7 +84,7 @@ type Fault struct {
 	// Times is the number of matches that are hit, or [Always]. The default is 1.
 	Times int `json:"-"`
 
-	// Code is the status of an [ErrorResponse]: 409, 429, 500, 503 or 504.
+	// Code is the status of an [ErrorResponse]: 403, 409, 429, 500, 503 or 504.
 	Code int `json:"code,omitempty"`
 	// RetryAfterSeconds accompanies the code 429.
 	RetryAfterSeconds int `json:"retryAfterSeconds,omitempty"`

@@ -1,6 +1,9 @@
 package keelson
 
-import "time"
+import (
+	"log"
+	"time"
+)
 
 // InjectedFault is the handle of a fault.
 type InjectedFault struct {
@@ -10,16 +13,32 @@ type InjectedFault struct {
 	Text string `json:"text"`
 	// Masters has the indexes of the members that a fault of the control plane has hit.
 	Masters []int `json:"masters"`
+	// Warning says why the fault could not fire when it was injected. It is empty for other faults.
+	Warning string `json:"warning,omitempty"`
 
 	control *Control
 }
 
 // Inject returns when the fault is in effect. It lasts until it is spent or healed, even beyond the test.
+// A fault that cannot fire is injected all the same, and its Warning is written to the test's log.
 func (c *Control) Inject(t TB, fault Fault) *InjectedFault {
 	t.Helper()
 	injected := call[InjectedFault](t, c, "faults.inject", arguments{"fault": fault})
 	injected.control = c
+	if injected.Warning != "" {
+		warn(t, "keelson: warning: "+injected.Warning)
+	}
 	return &injected
+}
+
+// warn does not require Log of a [TB], because a new method would break the types that implement it.
+func warn(t TB, text string) {
+	t.Helper()
+	if logger, ok := t.(interface{ Log(args ...any) }); ok {
+		logger.Log(text)
+	} else {
+		log.Print(text)
+	}
 }
 
 // Kill injects the fault [Kill].

@@ -57,6 +57,7 @@ async function untilFired(faults: Faults, handle: InjectedFault, timeoutMs: numb
   while (handle.fired === 0 && performance.now() < endMs) await pause(CONTROL_LIMITS.pollMs);
   if (handle.fired > 0) return handle;
   const isSilent = targetsUser(handle.fault) && faults.requests(handle.fault.user).length === 0;
-  const hint = isSilent ? '; that user has sent no request' : '';
+  const silence = isSilent ? '; that user has sent no request' : '';
+  const hint = handle.warning === undefined ? silence : `\nWhen it was injected, ${handle.warning}`;
   throw new Error(`the fault "${handle.text}" has not fired after ${timeoutMs / 1000} s${hint}`);
 }

@@ -19,11 +19,17 @@ export function machinesWithFaults(
 ): { readonly machines: readonly EmbeddedMachine[]; readonly injector: Injector } {
   const network = new CuttableNetwork(cluster.network);
   const instances: EmbeddedInstance[] = [];
-  const injector = new Injector({
-    instances,
-    backupPath: join(cluster.directory, 'faults-backup.db'),
-    part: (group, others) => network.part(group, others),
-  });
+  const injector = new Injector(
+    {
+      instances,
+      backupPath: join(cluster.directory, 'faults-backup.db'),
+      part: (group, others) => network.part(group, others),
+    },
+    {
+      skipsCheck: cluster.hooks.skipsFaultCheck,
+      onWarning: (text) => process.emitWarning(text, 'KeelsonFaultWarning'),
+    },
+  );
   for (const [i, each] of options.entries()) {
     const onReady = (isReady: boolean): void => cluster.servers.setReady(instance.machine.url, isReady);
     const instance = new EmbeddedInstance(each, { network, link: injector.linkOf(i), hooks: cluster.hooks, onReady });

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, type TestContext, test } from 'node:test';
+import fc from 'fast-check';
 import { utf8Bytes } from '../../base/bytes.ts';
 import type { ClientFault, Cluster, FaultHook } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
-import { describeFault, parseFault } from '../../fault-injection/catalogue.ts';
+import { describeFault, KUBERNETES_VERBS, parseFault } from '../../fault-injection/catalogue.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import { ask } from '../embed/ask.ts';
 import { eventually } from '../kit/wait.ts';
@@ -269,7 +270,7 @@ test('a malformed fault is rejected by the name of its field', () => {
     [{ kind: 'kill', user: 'a' }, /kill: unknown field "user"; it takes target, forMs/],
     [{ kind: 'kill', target: [] }, /target must be leader, /],
     [{ kind: 'cut-off' }, /user is required/],
-    [{ kind: 'error', user: 'a', code: 404 }, /code must be one of 409, /],
+    [{ kind: 'error', user: 'a', code: 404 }, /code must be one of 403, /],
     [{ kind: 'error', user: 'a', code: 409, realistic: true }, /inject the fault "conflict"/],
     [{ kind: 'delay', user: 'a', nth: 0 }, /nth must be a whole number from 1, not 0/],
     [{ kind: 'delay', user: 'a', verb: 'POST' }, /verb must be one or more of /],
@@ -278,4 +279,127 @@ test('a malformed fault is rejected by the name of its field', () => {
   for (const [fault, message] of cases) assert.throws(() => parseFault(fault), message);
   const fault = parseFault({ kind: 'lose-response', user: 'op', resource: 'pods', nth: 2, times: 2, ms: undefined });
   assert.equal(describeFault(fault), 'op: lose the response to write #2-3 of pods');
+});
+
+const WIDGETS = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'widgets.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Cluster',
+    names: { kind: 'Widget', plural: 'widgets', shortNames: ['wd'] },
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        subresources: { status: {} },
+        schema: { openAPIV3Schema: { type: 'object' } },
+      },
+    ],
+  },
+};
+
+/** Sends a request with each verb, as far as the faults let it. */
+async function useEveryVerb(user: User, type: object, { hasStatus }: { hasStatus: boolean }): Promise<void> {
+  const object = { ...type, metadata: { name: 'a' } };
+  await user.send('POST', '', object);
+  for (const path of hasStatus ? ['/a', '/a/status'] : ['/a']) {
+    const { body } = await user.send('GET', `${path}?resourceVersion=0`);
+    await user.send('PUT', path, { ...object, ...(body.metadata?.name && body) });
+    await user.send('PATCH', path, {});
+  }
+  await user.send('GET', '?resourceVersion=0&fieldSelector=metadata.name%3Da');
+  const watch = user.session.request({ ':path': `${user.path}?watch=1&fieldSelector=metadata.name%3Da` });
+  await new Promise((resolve) => watch.on('response', resolve).on('close', resolve).on('error', resolve));
+  watch.close();
+  await user.send('DELETE', '/a');
+  await user.send('DELETE', '');
+}
+
+test('a fault has a warning exactly if no request makes it fire', async (t) => {
+  const { name, kubeconfig, user, admin, aim } = await scene(t);
+  t.mock.method(process, 'emitWarning', () => undefined);
+  const early = await aim({ kind: 'error', code: 403, resource: 'widgets' });
+  assert.match(early.warning ?? '', /does not serve the resource "widgets", unless a CRD .* adds it later$/);
+  await cluster.apply(WIDGETS);
+  const ofWidgets = new User(kubeconfig, { path: '/apis/example.com/v1/widgets' });
+  t.after(() => ofWidgets.session.destroy());
+  assert.equal((await ofWidgets.send('GET', '')).status, 403);
+
+  const kinds: readonly Exclude<ClientFault, { kind: 'cut-off' }>[] = [
+    { kind: 'error', code: 403 },
+    { kind: 'error', code: 409 },
+    { kind: 'error', code: 503, realistic: true },
+    { kind: 'lose-response', as: 'timeout' },
+    { kind: 'conflict' },
+    { kind: 'stale-read' },
+    { kind: 'cut-watch' },
+  ];
+  const rarely = <T>(...values: T[]) => fc.option(fc.constantFrom(...values), { freq: 2, nil: undefined });
+  const selectors = fc.record({
+    resource: fc.constantFrom('configmaps', 'configmaps', 'widgets', 'widgets', 'widgets', 'configmap', 'wd'),
+    verb: rarely('read', 'write', 'put', ...KUBERNETES_VERBS),
+    more: fc.constantFrom(
+      {},
+      {},
+      { group: '' },
+      { group: 'example.com' },
+      { group: 'v1' },
+      { subresource: 'status' },
+      { subresource: 'scale' },
+      { namespace: name },
+      { name: 'a' },
+    ),
+  });
+  let firing = 0;
+  for (const [kind, { resource, verb, more }] of fc.sample(fc.tuple(fc.constantFrom(...kinds), selectors), 100)) {
+    const fault = await aim({ ...kind, resource, ...more, ...(kind.kind !== 'cut-watch' && verb && { verb }) });
+    if (resource.startsWith('c')) await useEveryVerb(user, {}, { hasStatus: false });
+    else await useEveryVerb(ofWidgets, { apiVersion: 'example.com/v1', kind: 'Widget' }, { hasStatus: true });
+    assert.equal(fault.fired > 0, fault.warning === undefined, `${JSON.stringify(fault.fault)}: ${fault.warning}`);
+    firing += Math.sign(fault.fired);
+    await fault.heal();
+    await Promise.all([admin.send('DELETE', '/a'), ofWidgets.send('DELETE', '/a')]);
+  }
+  assert.ok(firing > 5, `only ${firing} faults fired`);
+});
+
+test('no fault for a resource and verb that discovery lists has a warning', async (t) => {
+  const { aim } = await scene(t);
+  const get = async (path: string) => (await ask(cluster.kubeconfig, 'GET', path)).body;
+  const groups = (await get('/apis'))['groups'] as readonly { versions: readonly { groupVersion: string }[] }[];
+  for (const { groupVersion } of [{ groupVersion: 'v1' }, ...groups.flatMap(({ versions }) => versions)]) {
+    const group = groupVersion.replace(/\/?[^/]*$/, '');
+    const { resources } = await get(`/${group === '' ? 'api' : 'apis'}/${groupVersion}`);
+    for (const { name, verbs } of resources as readonly { name: string; verbs: readonly string[] }[])
+      for (const verb of verbs) {
+        const [resource = '', subresource = ''] = name.split('/');
+        const fault = await aim({ kind: 'delay', group, resource, subresource, verb });
+        assert.equal(fault.warning, undefined);
+        await fault.heal();
+      }
+  }
+});
+
+test('the warning of a fault names the field that keeps it from firing', async (t) => {
+  const { aim } = await scene(t);
+  const emitted = t.mock.method(process, 'emitWarning', () => undefined);
+  for (const [fault, reason] of [
+    [
+      { kind: 'conflict', resource: 'cm' },
+      'the cluster does not serve the resource "cm"; use the plural, "configmaps"',
+    ],
+    [{ kind: 'conflict', resource: 'tokenreviews' }, 'this kind of fault hits no request to tokenreviews'],
+    [{ kind: 'conflict', resource: 'deployments', group: 'apps/v1' }, 'the group must be "apps"'],
+    [{ kind: 'conflict', resource: 'jobs', subresource: 'state' }, 'the subresource must be one of "", "status"'],
+    [{ kind: 'conflict', resource: 'secrets', verb: 'create' }, 'the verb must be one of "delete", "patch", "update"'],
+    [{ kind: 'delay', resource: 'nodes', namespace: 'default' }, 'these requests have no namespace'],
+    [{ kind: 'delay', resource: 'secrets', verb: 'create', name: 'a' }, 'these requests have no name when they arrive'],
+  ] as const) {
+    const { text, warning } = await aim(fault);
+    assert.equal(warning, `the fault "${text}" cannot fire: ${reason}`);
+    assert.deepEqual(emitted.mock.calls.at(-1)?.arguments, [warning, 'KeelsonFaultWarning']);
+  }
 });

@@ -22,14 +22,14 @@ export interface Watch {
 
 export const WAIT = { timeoutMs: 90_000, everyMs: 5 };
 
-/** A client of the ConfigMaps of one namespace, on one HTTP/2 connection as in client-go. */
+/** A client of the ConfigMaps of one namespace, or of the collection at `path`, on one HTTP/2 connection. */
 export class User {
   readonly session: ClientHttp2Session;
-  readonly #path: string;
+  readonly path: string;
 
   constructor(
     kubeconfig: string,
-    { namespace = 'default', url }: { namespace?: string; url?: string | undefined } = {},
+    { namespace = 'default', url, path }: { namespace?: string; url?: string | undefined; path?: string } = {},
   ) {
     const { apiServers, identity } = readKubeconfig({ kubeconfig });
     this.session = connect(url ?? apiServers.urls[0] ?? '', {
@@ -38,7 +38,7 @@ export class User {
       key: identity.key,
     });
     this.session.on('error', () => undefined);
-    this.#path = `/api/v1/namespaces/${namespace}/configmaps`;
+    this.path = path ?? `/api/v1/namespaces/${namespace}/configmaps`;
   }
 
   create(name: string, query = ''): Promise<Answer> {
@@ -52,7 +52,7 @@ export class User {
 
   send(method: string, suffix: string, body?: object): Promise<Answer> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-    const head = { ':method': method, ':path': this.#path + suffix, 'content-type': type };
+    const head = { ':method': method, ':path': this.path + suffix, 'content-type': type };
     const stream = this.session.request(head, { endStream: body === undefined });
     if (body !== undefined) stream.end(JSON.stringify(body));
     let [status, text] = [0, ''];
@@ -73,7 +73,7 @@ export class User {
   /** Resolves when the watch has started. */
   watch(query: string): Promise<Watch> {
     const selector = 'fieldSelector=metadata.name!%3Dkube-root-ca.crt';
-    const stream = this.session.request({ ':path': `${this.#path}?watch=1&${selector}&${query}` });
+    const stream = this.session.request({ ':path': `${this.path}?watch=1&${selector}&${query}` });
     const events: string[] = [];
     let rest = '';
     stream.on('data', (chunk) => {

@@ -167,6 +167,10 @@ describe('the choice of runs', () => {
 
   it('yields faults that a replay file can hold', () => {
     for (const fault of runs.flat()) assert.deepEqual(parseFault(JSON.parse(JSON.stringify(fault)), 2), fault);
+    const { at } = runs[0]?.[0] ?? assert.fail();
+    const parsed = (fault: object) => parseFault(JSON.parse(JSON.stringify({ ...fault, at })), 2);
+    assert.deepEqual(parsed({ kind: 'lost-response' }), { kind: 'lose-response', at });
+    assert.deepEqual(parsed({ kind: 'reject', status: 403 }), { kind: 'reject', status: 403, at });
   });
 });
 

@@ -159,6 +159,19 @@ describe('forged responses and kube-apiserver', { skip: KUBE_APISERVER === undef
     }
   });
 
+  test('403: a user without permissions', async () => {
+    const { discovery: _granted, ...calls } = callsFor('e403');
+    // Only the fault can then reject the user on this server.
+    const roleRef = { kind: 'ClusterRole', name: 'cluster-admin' };
+    const body = { metadata: { name: 'guest' }, roleRef, subjects: [{ kind: 'User', name: 'guest' }] };
+    await own({ method: 'POST', path: '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', body });
+    await eventually('the permission', async () => (await own({ path: MAPS, as: 'guest' })).status === 200, WAIT);
+    await cluster.faults.aim('guest', { kind: 'error', code: 403, realistic: true, times: 'always' });
+    for (const call of Object.values(calls))
+      assert.deepEqual((await own({ ...call, as: 'guest' })).form, (await real({ ...call, as: 'guest' })).form);
+    assert.deepEqual(await compare(403), []);
+  });
+
   test('429: a full priority level', async () => {
     const limited = { nominalConcurrencyShares: 0, borrowingLimitPercent: 0, limitResponse: { type: 'Reject' } };
     const post = (path: string, body: object) => real({ method: 'POST', path: `/apis/${path}`, body });

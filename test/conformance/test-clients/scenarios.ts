@@ -31,6 +31,16 @@ export const SCENARIOS: Readonly<Record<string, (call: Call, admin: string) => P
     assert.equal((await ask(await call('kubeconfigOf', { name: 'guest' }), 'GET', MAPS)).status, 403);
   },
 
+  'a fault that cannot fire has a warning, and the lost response has two names': async (call) => {
+    const fault = { kind: 'lost-response', user: 'nobody', resource: 'configmap' };
+    const { id, warning } = await call<ActiveFault>('faults.inject', { fault });
+    assert.match(
+      warning ?? '',
+      /^the fault "nobody: lose the response .*" cannot fire: .* use the plural, "configmaps"$/,
+    );
+    await call('faults.heal', { id });
+  },
+
   'a conflict hits one update, and is recorded': async (call) => {
     const app = await user(call, 'writer');
     const { id } = await inject(call, { kind: 'conflict', user: 'writer', group: '', subresource: '' });
@@ -120,7 +130,7 @@ export const MISTAKES: readonly (readonly [method: string, args: object, message
   ['startMember', { index: -1 }, /^there is no member -1: there are 3$/],
   ['apply', { manifests: 'crd.yaml' }, /^apply takes YAML text or objects, not a path/],
   ['apply', { manifests: configMap('A_') }, /^ConfigMap A_: ConfigMap "A_" is invalid: metadata.name/],
-  ['applyFiles', { paths: ['absent.yaml'] }, /^ENOENT: no such file or directory, .*absent.yaml'$/],
+  ['applyFiles', { paths: ['absent.yaml'] }, /^cannot read manifests: there is no file or folder ".*absent.yaml"/],
   ['routeService', { name: 'absent' }, /^services "absent" not found$/],
   ['addWebhook', { type: 'conversion' }, /^crd must be a string, not undefined$/],
   ['kill', { target: [7] }, /^there is no such instance: the cluster has 3$/],
@@ -130,6 +140,6 @@ export const MISTAKES: readonly (readonly [method: string, args: object, message
   [
     'faults.inject',
     { fault: { kind: 'error', user: 'a', code: 404 } },
-    /^error: code must be one of 409, .*, not 404$/,
+    /^error: code must be one of 403, .*, not 404$/,
   ],
 ];
