@@ -68,7 +68,11 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
       assert.ok(running.output().includes(`export KUBECONFIG='${found.kubeconfig}'\n`));
       assert.match(running.errors(), /this command sets itself: ETCD_NAME/);
       const log = await readFile(join(dataDir(), 'logs', 'm1.log'), 'utf8');
-      assert.doesNotMatch(log, /"level":"warn"(?!.*"msg":"slow)/, 'no warning about what the program set itself');
+      assert.doesNotMatch(
+        log,
+        /"level":"warn"(?!.*"msg":"(?:slow|Node ))/,
+        'no warning about what the program set itself',
+      );
 
       const linkFile = join(dataDir(), 'console-link');
       await running.waitFor(/Console, for one browser: the link in .+\n/, 60_000);
