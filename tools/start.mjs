@@ -5,4 +5,6 @@ import './ensure.mjs';
 
 /** @type {typeof import('../cli/launch.ts')} */
 const { launch } = await import(new URL('../dist/cli/launch.js', import.meta.url).href);
-process.exit(await launch(['up', ...process.argv.slice(2)]));
+// With --detach, the command starts itself again with these arguments.
+process.argv.splice(2, 0, 'up');
+process.exit(await launch(process.argv.slice(2)));
