@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
+import { SUITE_ERRORS } from '../fault-injection/suite-variables.ts';
 import { clearHeapFlag, setCollector } from '../io/node/collector.ts';
 import { openBundle, type Program, type ProgramName } from '../server/process/bundle.ts';
 import { ALLOW_FAULTS, EXIT_WITH_TEST, flagsOfLink } from './flags-file.ts';
@@ -15,6 +16,8 @@ export async function launch(given: readonly string[], script = 'keelson'): Prom
   const ofFolder = flagsOfLink(script);
   const args = calledAs === 'kube-apiserver' ? apiServerArguments(given, ofFolder) : given;
   if (ofFolder.includes(EXIT_WITH_TEST)) (await import('./envtest/orphan.ts')).exitWithTest(given);
+  const errorFile = process.env[SUITE_ERRORS];
+  if (errorFile && ofFolder.length > 0) (await import('./envtest/error-file.ts')).copyErrorsTo(errorFile, calledAs);
   const name = PROGRAM_OF_LINK.get(calledAs) ?? programFor(args[0]);
   // Node's modules come compiled for V8's default flags. Under other flags, they are compiled again when they are loaded.
   clearHeapFlag();

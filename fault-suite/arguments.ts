@@ -28,10 +28,10 @@ export function argumentsFor(given: readonly string[], { hasGinkgo, tests, hasFa
   return [
     ...take(common, /^(?:ginkgo\.focus|test\.run)$/).rest,
     `-test.run=^(${functions})$${subtests}`,
-    // Faults make a run longer, and it has a deadline of its own.
+    // Faults make a run longer, and it has a deadline of its own, so neither framework gets one.
     '-test.timeout=0',
     ...(hasFailingGoTest ? [] : ['-test.failfast']),
-    ...(hasGinkgo ? ['-ginkgo.fail-fast'] : []),
+    ...(hasGinkgo ? ['-ginkgo.fail-fast', '-ginkgo.timeout=24h'] : []),
     // Ginkgo puts the suite's description in front, and versions differ in the spaces around an empty text.
     ...tests.flatMap(({ spec }) => (spec === undefined ? [] : [`-ginkgo.focus= ${spaced(spec)} *$`])),
   ];

@@ -2,15 +2,15 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execute, type Session } from './execute.ts';
 import { UNTOUCHED } from './injector.ts';
-import { goFlags, writeOverlay } from './overlay.ts';
+import { findGo, writeOverlay } from './overlay.ts';
 import { CAPTURE, type Invocation, TestBinary } from './test-binary.ts';
 import { TestOutput } from './test-output.ts';
-import type { Problem } from './verdict.ts';
+import { type Problem, serverProblems } from './verdict.ts';
 
 export interface Capture {
   readonly suites: readonly TestBinary[];
   /** Why the command may have more suites than these. */
-  readonly problem?: Problem;
+  readonly problems: readonly Problem[];
 }
 
 const WITHOUT_SUITE = 'the command ran no Go test package of this module that imports envtest';
@@ -26,21 +26,22 @@ export async function captureSuites(session: Session, command: readonly string[]
   const folder = join(session.folder, 'suites');
   mkdirSync(folder);
   const cwd = process.cwd();
-  const given = goFlags();
-  const overlay = writeOverlay(join(session.folder, 'overlay'), cwd, given);
+  const go = await findGo(session.signal);
+  const overlay = await writeOverlay(join(session.folder, 'overlay'), cwd, go);
   const output = new TestOutput();
   const exit = await execute(session, command, {
     cwd,
     // Go compares an overlay's paths with $PWD, which may pass through a link. -count=1 turns its test cache off.
-    env: { ...process.env, PWD: cwd, GOFLAGS: `${given} -count=1 "-overlay=${overlay}"`, [CAPTURE]: folder },
+    env: { ...process.env, PWD: cwd, GOFLAGS: `${go.flags} -count=1 "-overlay=${overlay}"`, [CAPTURE]: folder },
     onLine: (line) => output.note(line),
     linkOf: () => ({ begin: () => UNTOUCHED }),
   });
   session.signal.throwIfAborted();
   const suites = readSuites(session, folder);
-  if (exit.hasServer) return { suites, problem: { text: WITHOUT_HOOK } };
-  if (!exit.isSuccess) return { suites, problem: { text: `the command ${exit.text}`, log: output.log } };
-  return suites.length > 0 ? { suites } : { suites, problem: { text: WITHOUT_SUITE, log: output.log } };
+  if (exit.hasServer) return { suites, problems: [{ text: WITHOUT_HOOK }] };
+  if (exit.isSuccess && suites.length > 0) return { suites, problems: [] };
+  const text = exit.isSuccess ? WITHOUT_SUITE : `the command ${exit.text}`;
+  return { suites, problems: [{ text, log: output.log }, ...serverProblems(exit.serverErrors)] };
 }
 
 function readSuites(session: Session, folder: string): TestBinary[] {

@@ -1,8 +1,10 @@
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { InjectorLink } from '../fault-injection/link.ts';
 import { SUITE_SOCKET, serveSuiteSocket } from '../fault-injection/suite-channel.ts';
+import { SUITE_ERRORS } from '../fault-injection/suite-variables.ts';
 import { type Exit, type GroupOptions, ProcessGroup } from '../fault-search/process-group.ts';
 import { SUITE_LIMITS } from './limits.ts';
 
@@ -13,11 +15,22 @@ export interface Session {
   /** The folder of `keelson envtest`. */
   readonly assets: string;
   readonly signal: AbortSignal;
+  /** Whether each write comes with its stack, which takes time. */
+  readonly wantsStacks: boolean;
+}
+
+/** How a command ended, and what became of its servers. */
+interface Ending extends Exit {
+  readonly hasServer: boolean;
+  /** The distinct errors with which servers exited. */
+  readonly serverErrors: readonly string[];
 }
 
 interface Execution extends GroupOptions {
   readonly linkOf: (server: number) => InjectorLink;
   readonly timeoutMs?: number | undefined;
+  /** Kills the command, as the end of the session does. */
+  readonly stop?: AbortSignal;
 }
 
 /**
@@ -27,12 +40,14 @@ interface Execution extends GroupOptions {
 export async function execute(
   { folder, assets, signal }: Session,
   command: readonly string[],
-  { linkOf, timeoutMs, ...options }: Execution,
-): Promise<Exit & { readonly hasServer: boolean }> {
+  { linkOf, timeoutMs, stop, ...options }: Execution,
+): Promise<Ending> {
   const sockets: Socket[] = [];
   const listener = createServer((socket) => serveSuiteSocket(socket, linkOf(sockets.push(socket))));
   const address = join(folder, 'socket');
   await once(listener.listen(address), 'listening');
+  const errorFile = join(folder, 'server-errors');
+  writeFileSync(errorFile, '');
   const env = {
     KUBEBUILDER_ASSETS: assets,
     ...options.env,
@@ -40,6 +55,7 @@ export async function execute(
     TEST_ASSET_ETCD: join(assets, 'etcd'),
     TEST_ASSET_KUBE_APISERVER: join(assets, 'kube-apiserver'),
     [SUITE_SOCKET]: address,
+    [SUITE_ERRORS]: errorFile,
     // A process that is killed leaves its temporary files behind.
     TMPDIR: folder,
   };
@@ -47,6 +63,7 @@ export async function execute(
   const kill = (): void => group.signal('SIGKILL');
   const runDeadline = timeoutMs === undefined ? undefined : setTimeout(kill, timeoutMs);
   signal.addEventListener('abort', kill);
+  stop?.addEventListener('abort', kill);
   if (signal.aborted) kill();
   const exit = await group.exited;
   signal.removeEventListener('abort', kill);
@@ -57,5 +74,6 @@ export async function execute(
   }, SUITE_LIMITS.serverExitMs);
   await once(listener.close(), 'close');
   clearTimeout(exitDeadline);
-  return { ...exit, hasServer: sockets.length > 0 };
+  const serverErrors = [...new Set(readFileSync(errorFile, 'utf8').split('\n').filter(Boolean))];
+  return { ...exit, hasServer: sockets.length > 0, serverErrors };
 }

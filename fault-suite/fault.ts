@@ -2,6 +2,10 @@
 export const FAULT_KINDS = ['failed-write', 'lost-response', 'conflict', 'late-watch', 'broken-watch'] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
+/** Returns the kind with this name. `lose-response` is the spelling of the clients' fault API. */
+export const kindNamed = (name: unknown): FaultKind | undefined =>
+  FAULT_KINDS.find((kind) => kind === (name === 'lose-response' ? 'lost-response' : name));
+
 /** Identifies a write in every run. It has no name or namespace, because tests often generate them. */
 export interface Write {
   readonly test: string;
@@ -18,6 +22,10 @@ export interface Write {
 export interface SeenWrite extends Write {
   /** The file and line that sent it, or ''. */
   readonly site: string;
+  /** The lines of a controller's calls that led to it, with absolute paths, innermost first. */
+  readonly stack: readonly string[];
+  /** The ID of its reconcile, or ''. */
+  readonly reconcile: string;
   readonly isConditional: boolean;
   /** Whether a manager was watching its resource. */
   readonly isWatched: boolean;
@@ -26,9 +34,14 @@ export interface SeenWrite extends Write {
 /** A fault at the first attempt of a write. */
 export interface Fault extends Write {
   readonly kind: FaultKind;
-  /** The write's site in the run without faults. It is only printed, so a replay survives an edit. */
+  /** The write's site in the run without faults. A replay ignores it, and so survives an edit. */
   readonly site: string;
+  /** With `--since`: the line of a changed function that led to the write, if the site is not in one. */
+  readonly caller?: string;
 }
+
+/** Returns a key for the faults at one line of code. */
+export const lineOf = ({ site, caller = '' }: Pick<Fault, 'site' | 'caller'>): string => `${site} ${caller}`;
 
 /** Returns a key for the writes that are counted together. */
 export const seriesOf = ({ test, sender, verb, resource }: Omit<Write, 'nth'>): string =>
@@ -36,5 +49,7 @@ export const seriesOf = ({ test, sender, verb, resource }: Omit<Write, 'nth'>): 
 
 export const hitsWatch = ({ kind }: Fault): boolean => kind === 'late-watch' || kind === 'broken-watch';
 
-export const describeFault = ({ kind, sender, verb, resource, nth, site }: Fault): string =>
-  `${kind} at the ${sender}'s ${verb} #${nth} of ${resource}${site === '' ? '' : ` (${site})`}`;
+export function describeFault({ kind, sender, verb, resource, nth, site, caller }: Fault): string {
+  const place = site === '' ? '' : ` (${site}${caller === undefined ? '' : `, called from ${caller}`})`;
+  return `${kind} at the ${sender}'s ${verb} #${nth} of ${resource}${place}`;
+}

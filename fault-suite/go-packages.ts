@@ -16,22 +16,21 @@ export interface TestPackage {
   readonly host: GoFile;
   /** The test files that are compiled only together with the host, including itself. */
   readonly files: readonly GoFile[];
-  readonly hasGinkgo: boolean;
+  /** Reports whether the package, its tests or their dependencies in this module import a package. */
+  readonly imports: (path: string) => boolean;
 }
 
 const ENVTEST = 'sigs.k8s.io/controller-runtime/pkg/envtest';
-const GINKGO = 'github.com/onsi/ginkgo/v2';
 
 /**
  * Finds the test packages that import envtest, directly or not, in the module of `directory` and in the modules below.
  * It reads the sources instead of asking `go list`, because the build tags of a Makefile are unknown.
  */
 export function findTestPackages(directory: string): TestPackage[] {
-  const packages = new Map(readPackages(moduleRootOf(directory) ?? directory, directory));
+  const packages = new Map(readPackages(moduleOf(directory)?.root ?? directory, directory));
   // Libraries that wrap envtest, such as Flux's, are not read, and go by their names.
   const isEnvtest = (path: string): boolean => !packages.has(path) && /\/(?:envtest|testenv)$/.test(path);
   const reachesEnvtest = reaches(packages, isEnvtest);
-  const reachesGinkgo = reaches(packages, (path) => path === GINKGO);
   return [...packages].flatMap(([path, all]) => {
     const tests = all.filter(isTest).sort((a, b) => a.constraint.length - b.constraint.length);
     const host =
@@ -41,23 +40,30 @@ export function findTestPackages(directory: string): TestPackage[] {
     const files = tests.filter(
       ({ packageName, constraint }) => packageName === host.packageName && ['', constraint].includes(host.constraint),
     );
-    return [{ host, files, hasGinkgo: [path, ...tests.flatMap(({ imports }) => imports)].some(reachesGinkgo) }];
+    const direct = [path, ...tests.flatMap((file) => file.imports)];
+    const imports = (wanted: string): boolean => direct.some(reaches(packages, (one) => one === wanted));
+    return [{ host, files, imports }];
   });
 }
 
-function moduleRootOf(directory: string): string | undefined {
-  if (existsSync(join(directory, 'go.mod'))) return directory;
-  return dirname(directory) === directory ? undefined : moduleRootOf(dirname(directory));
+/** Returns the folder and the import path of the module that contains a directory. */
+export function moduleOf(directory: string): { readonly root: string; readonly path: string } | undefined {
+  if (existsSync(join(directory, 'go.mod'))) return { root: directory, path: modulePathIn(directory) ?? '' };
+  return dirname(directory) === directory ? undefined : moduleOf(dirname(directory));
 }
+
+const modulePathIn = (root: string): string | undefined =>
+  /^\uFEFF?module\s+"?([^\s"]+)/m.exec(readFileSync(join(root, 'go.mod'), 'utf8'))?.[1];
 
 /** Yields the import path and the files of each folder. */
 function* readPackages(directory: string, inheritedPath: string): Generator<[string, GoFile[]]> {
   const entries = unlessDenied(() => readdirSync(directory, { withFileTypes: true })) ?? [];
   const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
-  const goMod = names.includes('go.mod') ? readFileSync(join(directory, 'go.mod'), 'utf8') : '';
-  const path = /^module\s+"?([^\s"]+)/m.exec(goMod)?.[1] ?? inheritedPath;
+  const path = (names.includes('go.mod') ? modulePathIn(directory) : undefined) ?? inheritedPath;
   const sources = names.filter((name) => /^[^._].*\.go$/.test(name));
-  yield [path, sources.flatMap((name) => unlessDenied(() => readHeader(join(directory, name))) ?? [])];
+  const files = sources.flatMap((name) => unlessDenied(() => readHeader(join(directory, name))) ?? []);
+  // `go mod tidy` does not provide for the imports of an ignored file.
+  yield [path, files.filter(({ constraint }) => constraint.trim() !== 'ignore')];
   // Names with @ are in a module cache, which an overlay must not touch.
   for (const entry of entries)
     if (entry.isDirectory() && !/^[._]|@|^(?:vendor|testdata|node_modules)$/.test(entry.name))

@@ -7,6 +7,10 @@ import { resultOf, type Suite } from './suite.ts';
 /** The API server's message for a conflict. A test that fails with it has lost a race against the controller. */
 const OWN_CONFLICT = 'the object has been modified';
 
+/** Reports whether a test failed because its own write had a conflict. */
+export const hasLostRace = ({ message }: Pick<Finding, 'message'>): boolean =>
+  message.some((line) => line.includes(OWN_CONFLICT));
+
 /** Finds the cause of a test's failure, and the fewest faults that show it. Errors: those of `Suite.run`. */
 export async function investigate(suite: Suite, suspect: Finding): Promise<Finding> {
   const { test, scope: tests } = suspect;
@@ -32,8 +36,7 @@ export async function investigate(suite: Suite, suspect: Finding): Promise<Findi
   for (let failures = 0, passes = 0; failures < confirmations; ) {
     if (await fails(faults)) {
       const control = await suite.run({ tests, faults, controlDelayMs: controlDelaysMs[failures++] ?? 0 });
-      const hasLostRace = latest.message.some((line) => line.includes(OWN_CONFLICT));
-      if (resultOf(control, test)?.hasPassed && !hasLostRace) continue;
+      if (resultOf(control, test)?.hasPassed && !hasLostRace(latest)) continue;
       return (await passesWithoutFaults()) ? { ...latest, cause: 'timing' } : flaky;
     }
     if (++passes === confirmations) return { ...latest, cause: 'unconfirmed' };

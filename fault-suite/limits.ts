@@ -20,14 +20,27 @@ export const SUITE_LIMITS = {
   controlDelaysMs: [300, 20, 80],
   /** A failure must recur this often, and is unconfirmed once it has failed to recur this often. */
   confirmations: 3,
+  /** A controller that retries a rejected write does so well within this time. */
+  retryMs: 1_000,
+  /** A test is blocked if it takes longer than without the fault by this factor, and then by this time. */
+  blockedFactor: 1.5,
+  blockedMs: 3_000,
+  /** How often a run checks whether it can stop, and how long a failed test may take to print its output. */
+  pollMs: 100,
   /** The faults of a test that is skipped in this many runs are given up. */
   skips: 2,
+  /** The other lines no longer wait for a line whose write failed to recur this often. */
+  missesPerLine: 2,
   /** A run is killed after twice the time of the run without faults, and this margin. */
   runMarginMs: 300_000,
   /** How long the servers of a killed suite may take to exit. */
   serverExitMs: 10_000,
-  /** The deadline of `go env`. */
-  goEnvMs: 60_000,
+  /** The deadline and the largest output of `git`, `go env` and `go list`. */
+  toolMs: 60_000,
+  toolOutputBytes: 64 * 2 ** 20,
+  /** The default of `--search-time`, and how much longer an investigation may last without `--timeout`. */
+  searchMs: 30 * 60_000,
+  investigationMs: 10 * 60_000,
   /** A run keeps its first writes and its last lines, and the last lines of a test's messages. */
   recordedWrites: 200_000,
   logLines: 5_000,

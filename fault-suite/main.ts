@@ -8,81 +8,87 @@ import { positiveMs } from '../fault-search/settings.ts';
 import { glob } from '../fault-search/state/ignore.ts';
 import { removeTree } from '../io/node/remove-tree.ts';
 import { captureSuites } from './capture.ts';
+import { readChange, repositoryOf } from './change.ts';
+import { INTERRUPTED, SEARCH_ENDED, startDeadlines, TIMED_OUT } from './deadlines.ts';
 import type { Session } from './execute.ts';
-import { describeFault, FAULT_KINDS, type Fault } from './fault.ts';
+import { describeFault, FAULT_KINDS, type Fault, kindNamed } from './fault.ts';
+import type { Case } from './finding.ts';
 import type { CHAOS_SUITE_FLAGS } from './flags.ts';
 import { replay } from './replay.ts';
 import { readReplay } from './replay-file.ts';
-import { type SuiteReport, writeReport } from './report.ts';
+import { annotation } from './report/annotation.ts';
+import { Report, type SuiteReport } from './report/report.ts';
 import { search } from './search.ts';
+import { shorten } from './source-lines.ts';
 import type { Suite } from './suite.ts';
-import { shorten } from './test-binary.ts';
 import { type Evidence, outcomeOf, type Problem, type Work } from './verdict.ts';
 
 type SuiteFlags = Flags<typeof CHAOS_SUITE_FLAGS>;
 type WorkOf = (suites: readonly Suite[]) => Work;
 
-/** The servers that envtest starts. */
-export interface Servers {
-  /** The flags that choose them, which a replay needs too. */
-  readonly flags: readonly string[];
+/** What the command line provides. */
+export interface SuiteHost {
+  /** The flags that choose the servers, which a replay needs too. */
+  readonly serverFlags: readonly string[];
   /** Creates the folder of `keelson envtest`, and returns its path. */
-  prepare(): Promise<string>;
+  prepareServers(): Promise<string>;
+  /** Prints a finding before the command ends. The report's text does not repeat it. */
+  printFinding(text: string): void;
 }
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-const INTERRUPTED = new Error('interrupted');
-const TIMED_OUT = new Error('timed out');
 
 /** Runs `keelson chaos test` until it is done, its time is up or a signal arrives. Errors: UsageError. */
-export async function chaosTest(command: readonly string[], flags: SuiteFlags, servers: Servers): Promise<SuiteReport> {
+export async function chaosTest(command: readonly string[], flags: SuiteFlags, host: SuiteHost): Promise<SuiteReport> {
   const startMs = performance.now();
-  const workOf = chooseWork(flags);
-  const timeoutMs = positiveMs(flags.get('timeout'), 'timeout');
+  const given = readReplayFlag(flags);
+  const selects = selectionOf(flags);
+  const limitOf = (name: 'timeout' | 'search-time'): number | undefined =>
+    flags.has(name) ? positiveMs(flags.get(name) ?? 0, name) : undefined;
+  const limits = { searchMs: limitOf('search-time'), timeoutMs: limitOf('timeout') };
   checkReportFolder(flags.get('report-dir'));
+  const change = flags.has('since') ? await readChange(flags.get('since') ?? '', process.cwd()) : undefined;
+  const report = await openReport(command, flags, host);
   const folder = mkdtempSync(join(tmpdir(), 'keelson-suite-'));
-  const cancel = new AbortController();
-  const interrupt = (): void => cancel.abort(INTERRUPTED);
-  for (const signal of SIGNALS) process.on(signal, interrupt);
-  const timer = setTimeout(() => cancel.abort(TIMED_OUT), timeoutMs);
+  const deadlines = startDeadlines(limits);
   try {
-    const assets = await servers.prepare();
-    const evidence = await conduct({ folder, assets, signal: cancel.signal }, command, workOf);
+    const onConfirmed = report.announce.bind(report);
+    const options = { selects, change, progress, onConfirmed, keepsGoing: flags.get('keep-going') };
+    const workOf: WorkOf = (suites) =>
+      given === undefined ? search(suites, { ...options, signal: deadlines.search }) : replay(suites, given);
+    const assets = await host.prepareServers();
+    const session = { folder, assets, signal: deadlines.session, wantsStacks: change !== undefined };
+    const evidence = change?.functions.length === 0 ? workOf([]).evidence() : await conduct(session, command, workOf);
     const outcome = outcomeOf(evidence);
-    return writeReport(evidence, {
-      outcome: cancel.signal.reason === INTERRUPTED && outcome !== 'failed' ? 'interrupted' : outcome,
+    return report.finish(evidence, {
+      outcome: deadlines.session.reason === INTERRUPTED && outcome !== 'failed' ? 'interrupted' : outcome,
+      requiresComplete: flags.get('require-complete'),
       durationMs: Math.round(performance.now() - startMs),
-      folder: shorten(flags.get('report-dir')),
-      prefix: flags.has('replay') ? 'test-replay' : 'test',
-      replayCommand: (file) =>
-        shellLine(['keelson', 'chaos', 'test', ...servers.flags, '--replay', file, '--', ...command]),
     });
   } finally {
-    clearTimeout(timer);
     // Members that envtest started may still be removing their own folders in it.
     removeTree(folder);
-    for (const signal of SIGNALS) process.off(signal, interrupt);
+    deadlines.close();
   }
 }
 
-function chooseWork(flags: SuiteFlags): WorkOf {
-  if (flags.has('replay')) {
-    const other = (['faults', 'skip', 'keep-going'] as const).find((name) => flags.has(name));
-    if (other !== undefined) throw new UsageError(`--replay and --${other} exclude each other`);
-    const given = readReplay(flags.get('replay') ?? '');
-    return (suites) => replay(suites, given);
-  }
-  const known: readonly string[] = FAULT_KINDS;
-  const kinds = flags.has('faults') ? flags.get('faults') : known;
-  if (kinds.length === 0 || !kinds.every((kind) => known.includes(kind)))
-    throw invalidValue('faults', kinds.join(), `must be some of ${known.join(', ')}`);
-  const skipped = flags.get('skip').map((text) => glob(`*${text}*`, 's'));
-  const selects = (fault: Fault): boolean =>
+function readReplayFlag(flags: SuiteFlags): Case | undefined {
+  if (!flags.has('replay')) return undefined;
+  const other = (['since', 'faults', 'skip', 'keep-going', 'search-time'] as const).find((name) => flags.has(name));
+  if (other !== undefined) throw new UsageError(`--replay and --${other} exclude each other`);
+  return readReplay(flags.get('replay') ?? '');
+}
+
+/** Returns the filter of `--faults` and `--skip`. */
+function selectionOf(flags: SuiteFlags): (fault: Fault) => boolean {
+  const names = flags.has('faults') ? flags.get('faults') : FAULT_KINDS;
+  const kinds = names.map(kindNamed);
+  if (kinds.length === 0 || kinds.includes(undefined))
+    throw invalidValue('faults', names.join(), `must be some of ${FAULT_KINDS.join(', ')}`);
+  const skipped = flags.get('skip').map((text) => glob(`*${text.replace(/^lose-response/, 'lost-response')}*`, 's'));
+  return (fault) =>
     kinds.includes(fault.kind) && !skipped.some((pattern) => pattern.test(`${describeFault(fault)} in ${fault.test}`));
-  return (suites) => search(suites, { selects, progress, keepsGoing: flags.get('keep-going') });
 }
 
-/** Fails before the search instead of after it, and creates nothing. */
+/** Checks that the reports can be written, before the search instead of after it. It creates nothing. */
 function checkReportFolder(path: string): void {
   let existing = path;
   while (!existsSync(existing)) existing = dirname(existing);
@@ -93,17 +99,32 @@ function checkReportFolder(path: string): void {
   }
 }
 
+async function openReport(command: readonly string[], flags: SuiteFlags, host: SuiteHost): Promise<Report> {
+  const isOnGitHub = process.env['GITHUB_ACTIONS'] === 'true';
+  const root = isOnGitHub ? ((await repositoryOf(process.cwd())).root ?? process.cwd()) : undefined;
+  return new Report({
+    folder: shorten(flags.get('report-dir')),
+    prefix: flags.has('replay') ? 'test-replay' : 'test',
+    replayCommand: (file) =>
+      shellLine(['keelson', 'chaos', 'test', ...host.serverFlags, '--replay', file, '--', ...command]),
+    print: (text) => host.printFinding(text),
+    // The runner reads its commands from both outputs, and standard output may be JSON.
+    annotate: (finding) => root !== undefined && progress(annotation(finding, root)),
+  });
+}
+
 async function conduct(session: Session, command: readonly string[], workOf: WorkOf): Promise<Evidence> {
   const problems: Problem[] = [];
   let work = workOf([]);
   try {
     progress(`collecting the envtest suites of: ${shellLine(command)}`);
-    const { suites, problem } = await captureSuites(session, command);
-    if (problem !== undefined) problems.push(problem);
-    work = workOf(suites);
-    if (suites.length > 0) await work.run();
+    const capture = await captureSuites(session, command);
+    problems.push(...capture.problems);
+    work = workOf(capture.suites);
+    if (capture.suites.length > 0) await work.run();
   } catch (error) {
-    if (error === TIMED_OUT) problems.push({ text: '--timeout passed; raise it, or select fewer tests or --faults' });
+    const deadline = [SEARCH_ENDED, TIMED_OUT].find((reason) => reason === error);
+    if (deadline !== undefined) problems.push({ text: deadline.message });
     else if (error !== INTERRUPTED) throw error;
   }
   const evidence = work.evidence();

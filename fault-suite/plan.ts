@@ -1,30 +1,55 @@
-import { FAULT_KINDS, type Fault, type FaultKind, type SeenWrite, seriesOf } from './fault.ts';
+import { FAULT_KINDS, type Fault, type FaultKind, lineOf, type SeenWrite, seriesOf } from './fault.ts';
 import { SUITE_LIMITS } from './limits.ts';
 
-/** Returns the faults for the writes of a run without faults. A test in which no controller wrote gets none. */
-export function planFaults(writes: readonly SeenWrite[]): Fault[] {
+/**
+ * Returns the faults for the writes of a run without faults. A test in which no controller wrote gets none.
+ *
+ * The faults at the only write of a reconcile come first. Any other write causes a watch event and so a further
+ * reconcile, which repairs a dropped error before a test can see it.
+ */
+export function planFaults(writes: readonly (SeenWrite & Pick<Fault, 'caller'>)[], all = writes): Fault[] {
   const tests = new Set(writes.filter(({ sender }) => sender === 'controller').map(({ test }) => test));
   const lengths = new Map(writes.map((write) => [seriesOf(write), write.nth]));
-  const countSite = counter();
+  const countReconcile = counter();
+  const reconcileSizes = new Map(all.map(({ reconcile }) => [reconcile, countReconcile(reconcile)]));
+  const countLine = counter();
+  const countSeries = counter();
   const countBreak = counter();
-  return writes.flatMap((write) => {
-    const { isConditional, isWatched, ...place } = write;
-    const { test, sender, verb, resource, nth, site } = place;
+  const planned = writes.flatMap((write) => {
+    const { isConditional, isWatched, stack: _, reconcile, ...place } = write;
+    const { test, sender, verb, resource, nth } = place;
     if (!tests.has(test)) return [];
-    const isNewSite = countSite(`${site} ${seriesOf(write)}`) === 1;
-    const isAtEdge = nth <= SUITE_LIMITS.firstWrites || nth === lengths.get(seriesOf(write));
-    const isChosen = sender === 'controller' && (isNewSite || isAtEdge);
+    const isNewLine = countLine(`${lineOf(write)} ${seriesOf(write)}`) === 1;
+    const position = countSeries(seriesOf(write));
+    const isAtEdge = position <= SUITE_LIMITS.firstWrites || nth === lengths.get(seriesOf(write));
+    const isChosen = sender === 'controller' && (isNewLine || isAtEdge);
     // A new list reports a created object as its event would have.
-    const isWorthLosing = isWatched && nth === 1 && (sender === 'controller' || verb !== 'create');
+    const isWorthLosing = isWatched && position === 1 && (sender === 'controller' || verb !== 'create');
     const applies: Record<FaultKind, boolean> = {
       'failed-write': isChosen,
       'lost-response': isChosen,
       conflict: isChosen && isConditional,
-      'late-watch': isChosen && isWatched && isNewSite,
+      'late-watch': isChosen && isWatched && isNewLine,
       'broken-watch': isWorthLosing && countBreak(`${sender} ${verb} ${resource}`) <= SUITE_LIMITS.testsPerBrokenWatch,
     };
-    return FAULT_KINDS.filter((kind) => applies[kind]).map((kind) => ({ kind, ...place }));
+    const isAlone = reconcileSizes.get(reconcile) === 1;
+    return FAULT_KINDS.filter((kind) => applies[kind]).map((kind) => ({ fault: { kind, ...place }, isAlone }));
   });
+  return planned.sort((a, b) => Number(b.isAlone) - Number(a.isAlone)).map(({ fault }) => fault);
+}
+
+/**
+ * Returns one fault for each line that these faults have, all of one kind. Of a line's faults, it takes the first one
+ * whose test can take another fault.
+ */
+export function oncePerLine(faults: readonly Fault[]): Fault[] {
+  const kind = FAULT_KINDS.find((one) => faults.some((fault) => fault.kind === one));
+  const chosen = new Map<string, Fault>();
+  const countInTest = counter();
+  for (const fault of faults)
+    if (fault.kind === kind && !chosen.has(lineOf(fault)) && countInTest(fault.test) <= SUITE_LIMITS.faultsPerTest)
+      chosen.set(lineOf(fault), fault);
+  return [...chosen.values()];
 }
 
 /** Returns a function that returns how often it has been called with a key. */

@@ -1,7 +1,7 @@
 import { at, isArray, type Json, textAt } from '../apiserver/scheme/json.ts';
 import { readText } from '../config/files.ts';
 import { UsageError } from '../config/usage-error.ts';
-import { FAULT_KINDS, type Fault } from './fault.ts';
+import { FAULT_KINDS, type Fault, kindNamed } from './fault.ts';
 import type { Case } from './finding.ts';
 import type { Test } from './suite.ts';
 
@@ -35,7 +35,7 @@ function testOf(json: Json): Test {
 }
 
 function faultOf(json: Json): Fault {
-  const kind = oneOf(json, 'kind', FAULT_KINDS);
+  const kind = kindNamed(at(json, 'kind')) ?? oneOf(json, 'kind', FAULT_KINDS);
   const nth = at(json, 'nth');
   if (typeof nth !== 'number' || !Number.isInteger(nth) || nth < 1)
     throw new TypeError('"nth" must be a positive integer');
@@ -47,6 +47,7 @@ function faultOf(json: Json): Fault {
     resource: word(json, 'resource'),
     nth,
     site: textAt(json, 'site'),
+    ...(textAt(json, 'caller') !== '' && { caller: textAt(json, 'caller') }),
   };
 }
 

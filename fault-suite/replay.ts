@@ -13,7 +13,7 @@ export function replay(suites: readonly Suite[], given: Case): Work {
 
   async function run(): Promise<void> {
     for (let attempt = 0; attempt < SUITE_LIMITS.confirmations; attempt++) {
-      const faulty = await suite?.run({ tests, faults });
+      const faulty = await suite?.run({ tests, faults, ignoresSites: true });
       const result = faulty && resultOf(faulty, test);
       if (suite === undefined || faulty === undefined || result === undefined) {
         problems.push({
@@ -42,6 +42,7 @@ export function replay(suites: readonly Suite[], given: Case): Work {
       problems,
       notes: [],
       faults: { tried, untried: faults.length - tried, absent: 0 },
+      survivors: tried > 0 && findings.length === 0 ? [{ suite: given.suite, test: test.name, faults: tried }] : [],
       tests: { hit: Math.min(tried, 1), all: 1 },
     }),
   };
@@ -49,6 +50,6 @@ export function replay(suites: readonly Suite[], given: Case): Work {
 
 async function causeOf(suite: Suite, { test, scope: tests, faults }: Case): Promise<Cause> {
   const [controlDelayMs] = SUITE_LIMITS.controlDelaysMs;
-  if (resultOf(await suite.run({ tests, faults, controlDelayMs }), test)?.hasPassed) return 'fault';
+  if (resultOf(await suite.run({ tests, faults, controlDelayMs, ignoresSites: true }), test)?.hasPassed) return 'fault';
   return resultOf(await suite.run({ tests, faults: [] }), test)?.hasPassed ? 'timing' : 'broken';
 }

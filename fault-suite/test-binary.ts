@@ -1,11 +1,12 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { argumentsFor } from './arguments.ts';
 import { execute, type Session } from './execute.ts';
 import { describeFault } from './fault.ts';
 import { SuiteInjector } from './injector.ts';
 import { SUITE_LIMITS } from './limits.ts';
-import type { Run, RunRequest, Suite } from './suite.ts';
+import { locatorFor, shorten } from './source-lines.ts';
+import { type Run, type RunRequest, STOPPED, type Suite } from './suite.ts';
 import { TestOutput } from './test-output.ts';
 import { Watches } from './watches.ts';
 
@@ -41,6 +42,12 @@ export class TestBinary implements Suite {
     this.#invocation = invocation;
   }
 
+  /** Reports whether a file with one of these names may have been compiled into the binary, which lists its sources. */
+  mayContain(files: readonly string[]): boolean {
+    const program = readFileSync(this.#invocation.program);
+    return [...new Set(files.map((file) => basename(file)))].some((name) => program.includes(`/${name}`));
+  }
+
   async run(request: RunRequest): Promise<Run> {
     const { program, directory, args, env, hasGinkgo } = this.#invocation;
     const startMs = performance.now();
@@ -49,11 +56,19 @@ export class TestBinary implements Suite {
     const watches = new Watches((lags) => (lags ? writeFileSync(lagFile, '') : rmSync(lagFile, { force: true })));
     const injector = new SuiteInjector(request, {
       watches,
-      currentTest: () => output.current,
+      currentTest: () => output.running?.test.name,
+      locate: locatorFor(directory),
       onFired: (fault) => output.note(`keelson: ${new Date().toISOString()}: ${describeFault(fault)}`),
     });
-    const selection = { hasGinkgo, tests: request.tests, hasFailingGoTest: this.#hasFailingGoTest };
-    const exit = await execute(this.#session, [program, ...argumentsFor(args, selection)], {
+    const { tests } = request;
+    const selection = { hasGinkgo, tests, hasFailingGoTest: this.#hasFailingGoTest };
+    const signal = request.signal ?? this.#session.signal;
+    const stop = new AbortController();
+    const poll = setInterval(() => {
+      if (request.stopsWhen?.({ results: output.results, fired: injector.fired, running: output.running }))
+        stop.abort();
+    }, SUITE_LIMITS.pollMs);
+    const exit = await execute({ ...this.#session, signal }, [program, ...argumentsFor(args, selection)], {
       cwd: directory,
       env: {
         GOMEGA_DEFAULT_EVENTUALLY_TIMEOUT: `${SUITE_LIMITS.eventuallyMs}ms`,
@@ -61,22 +76,28 @@ export class TestBinary implements Suite {
         [CAPTURE]: undefined,
         GOCOVERDIR: undefined,
         KEELSON_SUITE_LAG_FILE: lagFile,
+        KEELSON_SUITE_STACKS: this.#session.wantsStacks && tests === undefined ? '1' : undefined,
       },
       onLine: (line) => output.read(line),
       linkOf: (server) => injector.linkOf(server),
-      timeoutMs: this.#timeoutMs,
-    }).finally(() => watches.finish());
-    const { signal } = this.#session;
-    if (!signal.aborted) output.exit(`the test binary ${exit.text}`);
-    if (request.tests === undefined) {
+      timeoutMs: tests && this.#timeoutMs,
+      stop: stop.signal,
+    }).finally(() => {
+      clearInterval(poll);
+      watches.finish();
+    });
+    if (!signal.aborted) output.exit(stop.signal.aborted ? STOPPED : `the test binary ${exit.text}`);
+    if (tests === undefined) {
       this.#timeoutMs = 2 * (performance.now() - startMs) + SUITE_LIMITS.runMarginMs;
       this.#hasFailingGoTest = output.results.some(({ test, hasPassed }) => !hasPassed && test.spec === undefined);
     }
     const run: Run = {
       results: output.results.map((result) => ({ ...result, message: result.message.map(shorten) })),
-      writes: injector.writes.map((write) => ({ ...write, site: shorten(write.site) })),
+      writes: injector.writes,
       fired: injector.fired,
+      dropped: injector.dropped(output.results),
       hasServer: exit.hasServer,
+      serverErrors: exit.serverErrors,
       isSuccess: exit.isSuccess,
       log: output.log,
     };
@@ -85,6 +106,3 @@ export class TestBinary implements Suite {
     return run;
   }
 }
-
-/** Makes a path in the text relative to the working directory, if it is below that. */
-export const shorten = (text: string): string => text.replace(`${process.cwd()}/`, '');

@@ -1,5 +1,5 @@
 import { SUITE_LIMITS } from './limits.ts';
-import type { Test, TestResult } from './suite.ts';
+import type { Progress, Test, TestResult } from './suite.ts';
 
 /** Precedes the lines of `-test.v=test2json` and of `hook/ginkgo.go`, possibly in the middle of other output. */
 const MARKER = '\x16';
@@ -8,6 +8,7 @@ interface OpenTest {
   readonly test: Test;
   readonly parent: OpenTest | undefined;
   readonly message: string[];
+  readonly startMs: number;
   hasSpecs: boolean;
   hasFailedChild: boolean;
 }
@@ -22,9 +23,8 @@ export class TestOutput {
   #panic: string | undefined;
   #messageLines = 0;
 
-  /** The name of the running test. */
-  get current(): string | undefined {
-    return this.#current?.test.name;
+  get running(): Progress['running'] {
+    return this.#current;
   }
 
   get log(): readonly string[] {
@@ -91,20 +91,21 @@ export class TestOutput {
   }
 
   #begin(test: Test, parent: OpenTest | undefined): void {
-    this.#current = { test, parent, message: [], hasSpecs: false, hasFailedChild: false };
+    this.#current = { test, parent, message: [], startMs: performance.now(), hasSpecs: false, hasFailedChild: false };
     this.#open.set(test.name, this.#current);
   }
 
   #end(open: OpenTest | undefined, state: string): void {
     if (open === undefined) return;
-    const { test, parent, message } = open;
+    const { test, parent, message, startMs } = open;
+    const result = { test, startMs, endMs: performance.now() };
     this.#open.delete(test.name);
     // The result of a parallel test can follow the start of the next.
     if (this.#current === open) this.#current = parent;
-    if (state === 'PASS' && !open.hasSpecs) this.results.push({ test, hasPassed: true, message: [] });
+    if (state === 'PASS' && !open.hasSpecs) this.results.push({ ...result, hasPassed: true, message: [] });
     if (state !== 'FAIL') return;
     if (parent !== undefined) parent.hasFailedChild = true;
-    if (!open.hasFailedChild) this.results.push({ test, hasPassed: false, message });
+    if (!open.hasFailedChild) this.results.push({ ...result, hasPassed: false, message });
   }
 }
 

@@ -10,6 +10,11 @@ import { addReport } from './chaos-run.ts';
 import { leafCommand } from './leaf.ts';
 import { say } from './output.ts';
 
+interface Options {
+  readonly writeOverlay?: string;
+  readonly output: string;
+}
+
 /** `keelson chaos test`: runs an envtest suite under faults. */
 export function chaosTestCommand(exit: (code: number) => void): Command {
   const command = leafCommand('chaos test')
@@ -28,22 +33,24 @@ export function chaosTestCommand(exit: (code: number) => void): Command {
     `
 Examples:
   keelson chaos test -- go test ./...
+  keelson chaos test --since origin/main -- go test ./...
   keelson chaos test --faults failed-write,conflict -- make test`,
   );
-  return command.action(async (words: readonly string[], options: { readonly writeOverlay?: string }) => {
+  return command.action(async (words: readonly string[], options: Options) => {
     if (options.writeOverlay !== undefined) {
       if (words.length + servers.size + given.size > 0)
         throw new UsageError('--write-overlay takes no command and no other flags');
-      const { goFlags, writeOverlay } = await import('../../fault-suite/overlay.ts');
-      return say(writeOverlay(resolve(options.writeOverlay), process.cwd(), goFlags()));
+      const { findGo, writeOverlay } = await import('../../fault-suite/overlay.ts');
+      return say(await writeOverlay(resolve(options.writeOverlay), process.cwd(), await findGo()));
     }
     if (words.length === 0)
       throw new UsageError('name the command that runs the tests after --, as in: keelson chaos test -- go test ./...');
     const flags = parseFlags(CHAOS_SUITE_FLAGS, given);
     const { chaosTest } = await import('../../fault-suite/main.ts');
     const report = await chaosTest(words, flags, {
-      flags: [...servers].map(([name, value]) => `--${name}=${value}`),
-      prepare: () => prepareEnvtestFolder(new Map([...servers, ['exit-with-test', 'true']])),
+      serverFlags: [...servers].map(([name, value]) => `--${name}=${value}`),
+      prepareServers: () => prepareEnvtestFolder(new Map([...servers, ['exit-with-test', 'true']])),
+      printFinding: (text) => process[options.output === 'json' ? 'stderr' : 'stdout'].write(`${text}\n`),
     });
     await finish({ ...report, requiresComplete: flags.get('require-complete') });
   });

@@ -1,5 +1,6 @@
 // Package hook is the code that `keelson chaos test` appends to one test file of each envtest package. It does nothing
-// unless that command runs the tests. It must compile with Go 1.20 and controller-runtime 0.15.
+// unless that command runs the tests. It must compile with Go 1.20 and controller-runtime 0.15. This file needs only
+// what envtest needs; each other file is added if the module can build its imports.
 package hook
 
 import (
@@ -13,19 +14,20 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"time"
 
 	"k8s.io/client-go/rest"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 )
 
 // keelsonLagFile exists while a fault keeps a manager's cache behind.
 var keelsonLagFile = os.Getenv("KEELSON_SUITE_LAG_FILE")
 
+// keelsonWantsStacks is set if the search needs the calls that lead to each write.
+var keelsonWantsStacks = os.Getenv("KEELSON_SUITE_STACKS") != ""
+
+// keelsonReconcileID returns the ID of the reconcile that a context belongs to, or "".
+var keelsonReconcileID = func(context.Context) string { return "" }
+
 func init() {
-	ctrl.NewManager = keelsonManagers(ctrl.NewManager)
 	folder := os.Getenv("KEELSON_SUITE_CAPTURE")
 	if folder == "" {
 		return
@@ -38,6 +40,9 @@ func init() {
 	}
 	// The ginkgo command, which always passes that flag, waits for a report from each process.
 	os.Args = append(os.Args, "--ginkgo.skip=.")
+	if flag.Lookup("ginkgo.fail-on-empty") != nil {
+		os.Args = append(os.Args, "--ginkgo.fail-on-empty=false")
+	}
 	// A server that TestMain starts is no sign of a binary without this hook.
 	os.Unsetenv("KEELSON_SUITE_SOCKET")
 }
@@ -87,32 +92,6 @@ func keelsonStarted[T, E any](result T, err E) (T, E) {
 	return result, err
 }
 
-type keelsonNewManager = func(*rest.Config, ctrl.Options) (ctrl.Manager, error)
-
-// keelsonManagers wraps the transport and the cache of each manager that newManager creates.
-func keelsonManagers(newManager keelsonNewManager) keelsonNewManager {
-	return func(config *rest.Config, options ctrl.Options) (ctrl.Manager, error) {
-		if config == nil || keelsonLagFile == "" {
-			return newManager(config, options)
-		}
-		config = rest.CopyConfig(config)
-		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return keelsonTransport{next: next, isManager: true} })
-		newClient := options.NewClient
-		if newClient == nil {
-			newClient = client.New
-		}
-		options.NewClient = func(config *rest.Config, options client.Options) (client.Client, error) {
-			if options.Cache != nil && options.Cache.Reader != nil {
-				cache := *options.Cache
-				cache.Reader = keelsonReader{cache.Reader}
-				options.Cache = &cache
-			}
-			return newClient(config, options)
-		}
-		return newManager(config, options)
-	}
-}
-
 // keelsonTransport marks the requests of controllers and of a manager's informers.
 type keelsonTransport struct {
 	next      http.RoundTripper
@@ -126,8 +105,11 @@ func (t keelsonTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	caller := keelsonCallerOf(ctx)
 	request = request.Clone(ctx)
 	if caller.isController {
-		id := controller.ReconcileIDFromContext(ctx)
-		request.Header.Set("Keelson-Sender", fmt.Sprintf("controller=%s&site=%s", id, url.QueryEscape(caller.site)))
+		mark := url.Values{"controller": {keelsonReconcileID(ctx)}, "site": {caller.site}}
+		if keelsonWantsStacks && request.Method != http.MethodGet {
+			mark.Set("stack", keelsonStack(caller.isWorker))
+		}
+		request.Header.Set("Keelson-Sender", mark.Encode())
 	} else if caller.isInformer && t.isManager {
 		request.Header.Set("Keelson-Sender", "informer")
 	}
@@ -137,6 +119,8 @@ func (t keelsonTransport) RoundTrip(request *http.Request) (*http.Response, erro
 type keelsonCaller struct {
 	isController bool
 	isInformer   bool
+	// isWorker is false in a goroutine that a reconcile has started.
+	isWorker bool
 	// site is the innermost line outside the libraries.
 	site string
 }
@@ -144,7 +128,7 @@ type keelsonCaller struct {
 // keelsonCallerOf recognizes a controller by its context, which goroutines inherit, or by its worker's loop, which
 // also covers context.TODO(). A test that calls Reconcile itself has neither.
 func keelsonCallerOf(ctx context.Context) keelsonCaller {
-	caller := keelsonCaller{isController: controller.ReconcileIDFromContext(ctx) != ""}
+	caller := keelsonCaller{isController: keelsonReconcileID(ctx) != ""}
 	counters := make([]uintptr, 128)
 	frames := runtime.CallersFrames(counters[:runtime.Callers(0, counters)])
 	isInClient := false
@@ -153,7 +137,7 @@ func keelsonCallerOf(ctx context.Context) keelsonCaller {
 		case name == "testing.tRunner", strings.HasPrefix(name, "github.com/onsi/"):
 			return keelsonCaller{}
 		case strings.HasSuffix(name, ".processNextWorkItem"), strings.HasSuffix(name, ".processNextItem"):
-			caller.isController = true
+			caller.isController, caller.isWorker = true, true
 		case strings.HasPrefix(name, "k8s.io/client-go/tools/cache.(*Reflector)"):
 			caller.isInformer = true
 		case strings.HasPrefix(name, "k8s.io/client-go/rest."):
@@ -166,24 +150,34 @@ func keelsonCallerOf(ctx context.Context) keelsonCaller {
 	return caller
 }
 
-// keelsonReader hides the faults of watches from tests and webhooks that read through a manager's client.
-type keelsonReader struct{ cache client.Reader }
-
-func (r keelsonReader) Get(ctx context.Context, key client.ObjectKey, into client.Object, options ...client.GetOption) error {
-	keelsonAwaitCache(ctx)
-	return r.cache.Get(ctx, key, into, options...)
-}
-
-func (r keelsonReader) List(ctx context.Context, into client.ObjectList, options ...client.ListOption) error {
-	keelsonAwaitCache(ctx)
-	return r.cache.List(ctx, into, options...)
-}
-
-func keelsonAwaitCache(ctx context.Context) {
-	for {
-		if _, err := os.Stat(keelsonLagFile); err != nil || ctx == nil || keelsonCallerOf(ctx).isController {
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
+// keelsonStack returns the lines of the current calls outside the libraries, innermost first. Unless this goroutine is
+// a controller's worker, it continues with the goroutines that started it, because they receive its error.
+func keelsonStack(isWorker bool) string {
+	const maxLines, maxAncestors, maxDumpBytes = 40, 8, 64 << 20
+	dump := make([]byte, 64<<10)
+	size := runtime.Stack(dump, !isWorker)
+	for size == len(dump) && size < maxDumpBytes {
+		dump = make([]byte, 4*size)
+		size = runtime.Stack(dump, !isWorker)
 	}
+	// Each goroutine has a heading, and two lines for each call. The last call is "created by F in goroutine N".
+	all := string(dump[:size])
+	var lines []string
+	for rest, i := all, 0; rest != "" && i <= maxAncestors; i++ {
+		goroutine, _, _ := strings.Cut(rest, "\n\n")
+		for _, line := range strings.Split(goroutine, "\n\t")[1:] {
+			line, _, _ = strings.Cut(line, "\n")
+			line, _, _ = strings.Cut(line, " +0x")
+			if len(lines) < maxLines && !strings.Contains(line, "@v") && !strings.Contains(line, "/vendor/") {
+				lines = append(lines, line)
+			}
+		}
+		_, parent, _ := strings.Cut(goroutine, " in goroutine ")
+		parent, _, _ = strings.Cut(parent, "\n")
+		if strings.Contains(goroutine, ".processNextWorkItem(") {
+			break
+		}
+		_, rest, _ = strings.Cut(all, "\ngoroutine "+parent+" ")
+	}
+	return strings.Join(lines, "\n")
 }

@@ -5,7 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Case } from '../../fault-suite/finding.ts';
-import { writeOverlay } from '../../fault-suite/overlay.ts';
+import { type Go, writeOverlay } from '../../fault-suite/overlay.ts';
 import { readReplay, replayText } from '../../fault-suite/replay-file.ts';
 
 const ENVTEST = 'import "sigs.k8s.io/controller-runtime/pkg/envtest"';
@@ -20,16 +20,21 @@ function folderWith(t: TestContext, files: Record<string, string>): string {
   return root;
 }
 
-function overlayOf(t: TestContext, files: Record<string, string>, flags = ''): Map<string, string> {
+async function overlayOf(
+  t: TestContext,
+  files: Record<string, string>,
+  go: Partial<Go> = {},
+): Promise<Map<string, string>> {
   const root = folderWith(t, { 'go.mod': 'module acme.test/m\n', ...files });
-  const overlay = JSON.parse(readFileSync(writeOverlay(join(root, 'out'), root, flags), 'utf8'));
+  const path = await writeOverlay(join(root, 'out'), root, { flags: '', canImport: async () => true, ...go });
+  const overlay = JSON.parse(readFileSync(path, 'utf8'));
   const entries = Object.entries<string>(overlay.Replace);
   return new Map(entries.map(([from, to]) => [relative(root, from), readFileSync(to, 'utf8')]));
 }
 
 describe('the overlay', () => {
-  it('hooks the test packages that reach envtest', (t) => {
-    const overlay = overlayOf(t, {
+  it('hooks the test packages that reach envtest', async (t) => {
+    const overlay = await overlayOf(t, {
       'kit/kit.go': `package kit\n${ENVTEST}\nimport . "github.com/onsi/ginkgo/v2"`,
       'indirect/a_test.go': 'package a\nimport (\n\tk "acme.test/m/kit"\n)',
       'nested/go.mod': 'module acme.test/nested',
@@ -42,10 +47,10 @@ describe('the overlay', () => {
     assert.doesNotMatch(overlay.get('nested/a_test.go') ?? '', /keelson_ginkgo/);
   });
 
-  it('keeps line numbers, and wraps calls only in files that are compiled with the hook', (t) => {
+  it('keeps line numbers, and wraps calls only in files that are compiled with the hook', async (t) => {
     const calls =
       'import (\n"sigs.k8s.io/controller-runtime/pkg/manager"\n)\nc, err := s.env.Start()\nm, err := manager.New(c, o)';
-    const overlay = overlayOf(t, {
+    const overlay = await overlayOf(t, {
       'a_test.go': `//go:build slow\n/*\npackage b\n*/\npackage a // a\n${ENVTEST}\n`,
       'b_test.go': `//go:build slow\npackage a\n${calls}`,
       'c_test.go': `//go:build slow\npackage a_test\n${calls}`,
@@ -62,10 +67,26 @@ describe('the overlay', () => {
     ]);
   });
 
-  it("extends the user's", (t) => {
+  it('imports only what the module can build', async (t) => {
+    const runtime = 'sigs.k8s.io/controller-runtime';
+    const all = [runtime, `${runtime}/pkg/controller`, `${runtime}/pkg/manager`];
+    const importsOf = async (source: string, possible: readonly string[]): Promise<string[]> => {
+      const files = { 'a_test.go': `package a\n${ENVTEST}`, 'a.go': source };
+      const overlay = await overlayOf(t, files, {
+        canImport: async (_, paths) => paths.every((one) => possible.includes(one)),
+      });
+      return all.filter((path) => overlay.get('a_test.go')?.includes(`"${path}"`));
+    };
+    for (const start of [0, 1, 2, 3])
+      assert.deepEqual(await importsOf('package a', all.slice(start)), all.slice(start));
+    assert.deepEqual(await importsOf(`package a\nimport "${runtime}"`, []), all);
+    assert.deepEqual(await importsOf(`//go:build ignore\npackage a\nimport "${runtime}"`, []), []);
+  });
+
+  it("extends the user's", async (t) => {
     const files = { 'own.json': '{"Replace": {"a.go": "b.txt"}}', 'b.txt': 'b' };
-    assert.deepEqual([...overlayOf(t, files, '-race -overlay=own.json')], [['a.go', 'b']]);
-    assert.throws(() => overlayOf(t, files, '-overlay=b.txt'), UsageError);
+    assert.deepEqual([...(await overlayOf(t, files, { flags: '-race -overlay=own.json' }))], [['a.go', 'b']]);
+    await assert.rejects(overlayOf(t, files, { flags: '-overlay=b.txt' }), UsageError);
   });
 });
 
@@ -78,6 +99,7 @@ describe("a test's replay file", () => {
     const read = (text: string): Case => readReplay(join(folderWith(t, { file: text }), 'file'));
     const text = replayText(given);
     assert.deepEqual(read(text), given);
+    assert.equal(read(text.replace('conflict', 'lose-response')).faults[0]?.kind, 'lost-response');
     const renamed = ['format', 'suite', 'goTest', 'scope', 'nth', 'conflict'].map((word) => text.replace(word, 'x'));
     for (const bad of ['', 'null', text.replace('controller', 'test'), ...renamed])
       assert.throws(() => read(bad), UsageError);

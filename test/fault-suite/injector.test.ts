@@ -11,11 +11,13 @@ const factsOf = (user: string, verb: string): RequestFacts => ({ ...PODS, user, 
 const UPDATE = { sender: 'controller', verb: 'update', resource: 'pods', site: '' } as const;
 const faultAt = (kind: FaultKind, nth = 1, test = 'a'): Fault => ({ ...UPDATE, kind, nth, test });
 
+const locate = (site: string, stack: string) => ({ site, stack: [stack] });
+
 function start(request: RunRequest) {
   const state = { test: 'a', onExpired: () => {} };
   const events: string[] = [];
   const watches = new Watches((lags) => events.push(lags ? 'lags' : 'caught up'));
-  const injector = new SuiteInjector(request, { watches, currentTest: () => state.test, onFired: () => {} });
+  const injector = new SuiteInjector(request, { watches, currentTest: () => state.test, onFired: () => {}, locate });
   let reconciles = 0;
   const write = async (user = `controller=${++reconciles}`): Promise<string> => {
     const call = injector.linkOf(1).begin(factsOf(user, 'update'), () => {});
@@ -53,6 +55,32 @@ describe("the faults of a suite's run", () => {
     assert.equal(await start({ faults }).writes(4, 'controller=same'), '500 200 200 200');
     const many = [1, 2, 3, 4, 5, 6].map((nth) => faultAt('lost-response', nth));
     assert.equal(await start({ faults: many }).writes(6), 'lost lost lost lost lost 200');
+  });
+
+  it('wait for the retry of a rejected write if the reconcile is unknown', async () => {
+    const moved = { ...faultAt('failed-write', 1), site: 'b' };
+    const { write } = start({ faults: [faultAt('failed-write', 1), moved, faultAt('failed-write', 3)] });
+    const codes = [await write(), await write('controller=&site=b'), await write(), await write('controller=')];
+    assert.deepEqual(codes, ['500', '200', '200', '500']);
+  });
+
+  it('hit a write only at its line, except in a replay', async () => {
+    const moved = [{ ...faultAt('failed-write'), site: 'a.go:1' }];
+    assert.equal(await start({ faults: moved }).write('controller=1&site=a.go:1'), '500');
+    assert.equal(await start({ faults: moved }).write('controller=1&site=a.go:2'), '200');
+    assert.equal(await start({ faults: moved, ignoresSites: true }).write('controller=1&site=a.go:2'), '500');
+  });
+
+  it('count as dropped if the test goes on without a retry', async () => {
+    const { injector, write } = start({ faults: [faultAt('failed-write')] });
+    const test = { name: 'a', goTest: 'a', group: 'a' };
+    const droppedIfEndsIn = (ms: number): number =>
+      injector.dropped([{ test, hasPassed: false, message: [], startMs: 0, endMs: performance.now() + ms }]).length;
+    await write();
+    await write('controller=2&site=other.go:1');
+    assert.deepEqual([droppedIfEndsIn(-60_000), droppedIfEndsIn(60_000)], [0, 1]);
+    await write();
+    assert.equal(droppedIfEndsIn(60_000), 0);
   });
 
   it('are only delays in a control run', async () => {

@@ -18,7 +18,7 @@ interface Moment {
 
 /** `b` and `c` are in one ordered container. */
 const TESTS = ['a', 'b', 'c', 'd'].map((name) => ({ name, spec: name, goTest: 'T', group: name.replace('c', 'b') }));
-const UPDATE = { sender: 'controller', verb: 'update', resource: 'pods', site: '' } as const;
+const UPDATE = { sender: 'controller', verb: 'update', resource: 'pods', site: '', stack: [], reconcile: '' } as const;
 const writesOf = (test: string): SeenWrite[] =>
   [1, 2, 3].map((nth) => ({ ...UPDATE, test, nth, isConditional: true, isWatched: true }));
 
@@ -27,6 +27,7 @@ function model(fails: (moment: Moment) => boolean | undefined, writes = writesOf
   let run = 0;
   return {
     name: 'pkg',
+    mayContain: () => true,
     async run({ tests, faults, controlDelayMs }) {
       assert.ok(++run < 300, 'the search does not end');
       const results: TestResult[] = [];
@@ -36,18 +37,28 @@ function model(fails: (moment: Moment) => boolean | undefined, writes = writesOf
         const isDelayed = controlDelayMs !== undefined;
         const before = results.map((result) => result.test.name);
         const hasFailed = fails({ name: test.name, run, faults: isDelayed ? [] : fired, isDelayed, before });
-        if (hasFailed !== undefined) results.push({ test, hasPassed: !hasFailed, message: [] });
+        if (hasFailed !== undefined) results.push({ test, hasPassed: !hasFailed, message: [], startMs: 0, endMs: 0 });
         if (hasFailed && tests !== undefined) break;
       }
       const isSuccess = results.every(({ hasPassed }) => hasPassed);
-      return { results, fired, writes: TESTS.flatMap(({ name }) => writes(name)), hasServer: true, isSuccess, log: [] };
+      return {
+        results,
+        fired,
+        writes: TESTS.flatMap(({ name }) => writes(name)),
+        dropped: [],
+        hasServer: true,
+        serverErrors: [],
+        isSuccess,
+        log: [],
+      };
     },
   };
 }
 
 const nameOf = ({ kind, test, nth }: Fault): string => `${kind}@${test}${nth}`;
 const has = ({ faults }: Moment, name: string): boolean => faults.map(nameOf).includes(name);
-const searchOf = (suite: Suite): Work => search([suite], { selects: () => true, progress: () => {}, keepsGoing: true });
+const searchOf = (suite: Suite): Work =>
+  search([suite], { selects: () => true, progress: () => {}, onConfirmed: () => {}, keepsGoing: true });
 
 async function verdictOf(work: Work): Promise<string> {
   await work.run();
@@ -144,8 +155,8 @@ describe('the search in a suite', () => {
     const whole = model((at) => has(at, 'failed-write@d1'));
     const run: Suite['run'] = async (request) => {
       const part = await whole.run(request);
-      if (request.onCutShort === undefined) return part;
-      request.onCutShort(part);
+      if (request.faults.length === 0 && request.tests === undefined) return part;
+      request.onCutShort?.(part);
       return assert.fail('stopped');
     };
     const work = searchOf({ ...whole, run });

@@ -39,8 +39,8 @@ describe("a test binary's output", () => {
 
   it('names the running one of parallel tests', () => {
     const paused = '^=== RUN   A|^=== PAUSE A|^=== RUN   B|^=== PAUSE B';
-    assert.equal(read(paused).current, undefined);
-    assert.equal(read(`${paused}|^=== CONT  A|^=== CONT  B|^--- PASS: A (0s)`).current, 'B');
+    assert.equal(read(paused).running?.test.name, undefined);
+    assert.equal(read(`${paused}|^=== CONT  A|^=== CONT  B|^--- PASS: A (0s)`).running?.test.name, 'B');
   });
 });
 

@@ -30,16 +30,20 @@ func (r reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.R
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	// Only its context shows that this write is a controller's, and only its stack shows that of the next.
-	created := make(chan error)
-	go func() {
-		created <- cached.Create(ctx, &corev1.Secret{ObjectMeta: ctrl.ObjectMeta{Namespace: parent.Namespace, Name: parent.Name}})
-	}()
-	err := logged(client.IgnoreAlreadyExists(<-created))
+	err := logged(client.IgnoreAlreadyExists(createSecret(ctx, &parent)))
 	if err != nil && os.Getenv("DROPS_ERRORS") == "" {
 		return ctrl.Result{}, err
 	}
 	parent.Data = map[string]string{"ready": "true"}
 	return ctrl.Result{}, logged(direct.Update(context.TODO(), &parent))
+}
+
+func createSecret(ctx context.Context, parent *corev1.ConfigMap) error {
+	created := make(chan error)
+	go func() {
+		created <- cached.Create(ctx, &corev1.Secret{ObjectMeta: ctrl.ObjectMeta{Namespace: parent.Namespace, Name: parent.Name}})
+	}()
+	return <-created
 }
 
 func logged(err error) error {
@@ -88,7 +92,10 @@ func provision(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return direct.Get(ctx, key, &corev1.Secret{})
+	if err = direct.Get(ctx, key, &corev1.Secret{}); err != nil {
+		time.Sleep(2 * time.Second) // A controller would have retried by now.
+	}
+	return err
 }
 
 func TestPlain(t *testing.T) {

@@ -1,0 +1,83 @@
+import { counted } from '../../base/counted.ts';
+import { describeFault, type FaultKind } from '../fault.ts';
+import type { Cause, Finding } from '../finding.ts';
+import { SUITE_LIMITS } from '../limits.ts';
+import type { Evidence, Omissions } from '../verdict.ts';
+
+/** A finding whose log and replay file have been written. */
+export interface SavedFinding extends Omit<Finding, 'test' | 'scope' | 'log'> {
+  readonly test: string;
+  /** The log's path. */
+  readonly log: string;
+  /** The command that replays it. */
+  readonly replay: string | undefined;
+}
+
+export const CAUSES: Readonly<Record<Cause, string>> = {
+  fault: 'fails with the fault, and passes without it',
+  broken: 'fails without faults',
+  flaky: 'flaky: it sometimes fails without faults',
+  timing: 'depends on timing: it also fails if the controller is only slow, so it cannot judge this fault',
+  unconfirmed: 'unconfirmed: it failed, but passed when it was repeated',
+  undecided: 'undecided: it failed, and the search ended before the cause was known',
+};
+
+const HINTS: Readonly<Record<FaultKind, string>> = {
+  'failed-write':
+    'The write got a 500, and was not applied. Return the error, and make the steps before it repeatable.',
+  'lost-response': 'The write was applied, but got a 504. The next reconcile must find its result and finish the work.',
+  conflict: 'Another client wrote first. Return the error, and make the steps before it repeatable.',
+  'late-watch': "The cache did not show this write for a moment. Use fixed names and the object's resourceVersion.",
+  'broken-watch': 'Events were lost. Watch each kind that you read, and act on its state, not on single events.',
+};
+
+/** Returns the lines of a finding, and an empty one. */
+export function describeFinding({ suite, test, cause, faults, message, log, replay }: SavedFinding): string[] {
+  return [
+    `Test:    ${test}${suite === '.' ? '' : ` (${suite})`}`,
+    ...faults.map((fault) => `Fault:   ${describeFault(fault)}${fault.test === test ? '' : ` in ${fault.test}`}`),
+    `Finding: ${CAUSES[cause]}`,
+    ...message.map(quote),
+    ...(cause === 'fault' && faults[0] ? [`Hint:    ${HINTS[faults[0].kind]}`] : []),
+    `Log:     ${log}`,
+    ...(replay === undefined ? [] : [`Replay:  ${replay}`]),
+    '',
+  ];
+}
+
+/** Returns the lines that say what a search of a change has left out. */
+export function describeOmissions({ since, changedFunctions, faults, lines, ...names }: Omissions): string[] {
+  if (changedFunctions === 0) return [`Omitted: everything, because no Go function has changed since ${since}`];
+  const listed = (title: string, all: readonly string[]): string[] => {
+    const hidden = all.length - SUITE_LIMITS.shownFindings;
+    const shown = [...all.slice(0, SUITE_LIMITS.shownFindings), ...(hidden > 0 ? [`${hidden} more`] : [])];
+    return all.length === 0 ? [] : [`Omitted: ${title}: ${shown.join(', ')}`];
+  };
+  return [
+    `Change:  ${counted(changedFunctions, 'function')} since ${since}`,
+    ...(faults > 0
+      ? [`Omitted: ${counted(faults, 'fault')} at ${counted(lines, 'line')} that the change does not touch`]
+      : []),
+    ...listed('changed functions that led to no write in any test', names.functionsWithoutWrite),
+    ...listed('suites without a changed file, which did not run', names.suites),
+  ];
+}
+
+export const quote = (line: string): string => `         | ${line}`;
+
+/** Returns the text after the verdict. */
+export function summarize({ findings, faults, tests, leftOut }: Evidence, durationMs: number): string {
+  const failures = findings.filter(({ cause }) => cause === 'fault').length;
+  const others = findings.length - failures;
+  const planned = faults.tried + faults.untried;
+  return [
+    ...(failures > 0 ? [counted(failures, 'failure')] : []),
+    planned === 0
+      ? `${leftOut?.touchesNoWrite ? 'the change touches no write, so ' : ''}no fault was injected`
+      : `${faults.tried} of ${counted(planned, 'fault')} tried, in ${tests.hit} of ${counted(tests.all, 'test')}`,
+    ...(faults.absent > 0 ? [`${faults.absent} more at writes that did not recur`] : []),
+    ...(leftOut?.faults ? [`${leftOut.faults} omitted by --since`] : []),
+    ...(others > 0 ? [counted(others, 'inconclusive finding')] : []),
+    `${Math.round(durationMs / 1000)} s`,
+  ].join('; ');
+}
