@@ -7,6 +7,7 @@ import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { MASTER_SETTINGS } from '../../config/table/master.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import { onInterrupt } from '../../server/process/signals.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
@@ -79,7 +80,7 @@ async function check(
   const flags = new Map([['adopt', directory], ...[...given].filter(([name]) => name in SERVER_FLAGS)]);
   const { settings } = loadServerSettings(flags, process.env);
   // Only an exit removes the temporary copy of the keys.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(EXIT.failure));
+  onInterrupt(() => process.exit(EXIT.failure));
   const sayProgress = (line: string): void => void process.stderr.write(`${line}\n`);
   const { kubeadm, findings, objects, compared } = await previewAdoption(settings, sayProgress);
   const adoptable = findings.blockers.length === 0;

@@ -19,6 +19,7 @@ import { encodeFork } from '../../server/fork/saved-file.ts';
 import { readFork } from '../../server/fork/sources.ts';
 import { lockedDirectory } from '../../server/process/locked-directory.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
+import { INTERRUPTS } from '../../server/process/signals.ts';
 import { say } from '../commands/output.ts';
 import type { FORK_FLAGS } from '../flags/fork-flags.ts';
 import { findMasterData, forOtherData } from '../flags/stored-data.ts';
@@ -48,7 +49,7 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
   // A detached fork outlives the reader of its output.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const interrupted = new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, resolve);
+    for (const signal of INTERRUPTS) process.once(signal, resolve);
   });
   const components = new Components();
   try {

@@ -6,6 +6,7 @@ import { untilAborted } from '../../io/timers.ts';
 import { listAs } from '../../kube-client/list.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { nodeStateOf } from '../nodes/node-state.ts';
+import { interruptibly } from '../process/signals.ts';
 import type { CheckApi } from './api.ts';
 import { diagnose } from './diagnose.ts';
 import { Experiment, lifeSecondsOf, type RunOptions } from './experiment.ts';
@@ -17,7 +18,6 @@ import { readApiProbes, readResidents } from './survey.ts';
 
 type Options = Omit<RunOptions, 'signal'>;
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const INTERRUPTED = 130;
 
 /**
@@ -68,18 +68,5 @@ async function runInNamespace(api: CheckApi, seen: Observations, options: RunOpt
   } finally {
     ended.abort();
     if (name !== undefined && !(await removeNamespace(api, name))) seen.leftover = name;
-  }
-}
-
-/** Lets `work` clean up after a signal, and then throws `error`. sudo and npm pass Ctrl-C on, so it may arrive twice. */
-export async function interruptibly(error: Error, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
-  const interruption = new AbortController();
-  const interrupt = (): void => interruption.abort(error);
-  for (const name of SIGNALS) process.on(name, interrupt);
-  try {
-    await work(interruption.signal);
-    interruption.signal.throwIfAborted();
-  } finally {
-    for (const name of SIGNALS) process.off(name, interrupt);
   }
 }

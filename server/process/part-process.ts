@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { lendFile, listLent } from '../../io/node/lent-files.ts';
 import { heapLimitMib, ownHeapMib } from '../../io/node/memory.ts';
 import { PROCESS_LIMITS } from './limits.ts';
+import { onInterrupt } from './signals.ts';
 
 /** The descriptor of a part's first socket to its parent, after the standard streams and the IPC channel. */
 export const FIRST_PIPE = 4;
@@ -60,7 +61,7 @@ export function attachToParent(name: string, { oom = 'before-parent' }: { readon
   const end = (): void => void process.kill(process.pid, 'SIGKILL');
   process.once('disconnect', end);
   if (!process.connected) end();
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
+  onInterrupt(() => undefined);
   if (oom === 'with-parent') return;
   try {
     const path = '/proc/self/oom_score_adj';

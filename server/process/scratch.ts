@@ -2,8 +2,9 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeTree } from '../../io/node/remove-tree.ts';
+import { INTERRUPTS } from './signals.ts';
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+const SIGNALS = [...INTERRUPTS, 'SIGQUIT'] as const;
 
 interface Scratch {
   readonly path: string;

@@ -9,6 +9,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { EXIT, UsageError } from '../../../config/usage-error.ts';
+import { onInterrupt } from '../../process/signals.ts';
 import { withLock } from '../apply.ts';
 import { aptInstall } from '../install.ts';
 import type { Facts, PackageFile, Step } from '../model.ts';
@@ -103,10 +104,13 @@ async function unpack({ path, format }: PackageFile): Promise<string> {
   throw new UsageError(`--package: ${path} is older than this command; to go back, see docs/operating/upgrading.md`);
 }
 
-/** The child has its own deadlines. It needs its files until it exits, so this process outlives a signal. */
+/**
+ * Runs this command line with another program, and returns its exit code. Signals go to the child, which needs this
+ * process's files until it exits. The child has its own deadlines.
+ */
 async function runToEnd(program: string): Promise<number> {
   const child = spawn(program, process.argv.slice(2), { stdio: 'inherit' });
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
+  onInterrupt((signal) => child.kill(signal));
   const [code] = await once(child, 'exit');
   return code ?? EXIT.failure;
 }
