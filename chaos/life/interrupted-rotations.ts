@@ -2,7 +2,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { sleep } from '../../io/timers.ts';
-import { pollUntil } from '../../server/host/wait.ts';
+import { pending, waitFor } from '../../server/host/wait.ts';
 import { SHARED_FILES } from '../../server/master/state/keys/authorities.ts';
 import type { Box } from './lab.ts';
 import { type Life, recordOf, type Script } from './life.ts';
@@ -41,7 +41,10 @@ export const joinsInRotation: Script = async (life, recuperate) => {
   assert(joiner !== undefined, 'a lab has a blank machine');
   for (let awaited = 1; awaited <= masters.length; awaited++) {
     await joinBox(life, joiner);
-    await pollUntil(lab.clock, { timeoutMs: START_MS, pauseMs: 5 }, async () => recordOf(joiner));
+    await waitFor(
+      { clock: lab.clock, timeoutMs: START_MS, pauseMs: 5 },
+      async (isLast) => (await recordOf(joiner)) ?? (isLast || pending()),
+    );
     await sleep(lab.clock, SYNC_MS);
     await joiner.powerOff();
     let switching = 0;

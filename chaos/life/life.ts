@@ -5,7 +5,7 @@ import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Identity } from '../../kube-client/access.ts';
 import type { HttpRequest } from '../../kube-client/connections.ts';
-import { pollUntil, using } from '../../server/host/wait.ts';
+import { pending, using, waitFor } from '../../server/host/wait.ts';
 import { adminAccess } from '../../server/master/state/admin-api.ts';
 import { type MasterRecord, readRecord, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
@@ -111,9 +111,10 @@ export class Life {
   }
 
   /** Reports whether the condition held in time. */
-  async until(timeoutMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
-    const check = async () => (await holds()) || undefined;
-    return (await this.unlessAbandoned(pollUntil(this.lab.clock, { timeoutMs, pauseMs: 1000 }, check))) === true;
+  until(timeoutMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
+    const check = async () => (await holds()) || pending();
+    const wait = { clock: this.lab.clock, timeoutMs, pauseMs: 1000, onTimeout: () => false };
+    return this.unlessAbandoned(waitFor(wait, check));
   }
 
   readonly run = async (

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { sleep } from '../../io/timers.ts';
 import { CALL } from '../../server/host/limits.ts';
-import { pollUntil } from '../../server/host/wait.ts';
+import { pending, waitFor } from '../../server/host/wait.ts';
 import { keepUpTo, loseCluster } from '../life/disasters.ts';
 import type { Box } from '../life/lab.ts';
 import { type Life, recordOf, runOrFail, withStore } from '../life/life.ts';
@@ -29,7 +29,7 @@ export const KEPT_SCRIPTS = {
     for (const { address } of life.masters) network.filter(address, spare.address);
     await joinBox(life, spare);
     await withStore(life.lab, master, async (kv) => {
-      const { ID } = await waitFor(life, 'a learner is added', async () =>
+      const { ID } = await expectSoon(life, 'a learner is added', async () =>
         (await kv.memberList({ linearizable: true }, CALL)).members.find(({ isLearner }) => isLearner),
       );
       // The learner needs its own connections to start, and would hear of its removal on them.
@@ -37,20 +37,20 @@ export const KEPT_SCRIPTS = {
       for (const { address } of life.masters) network.filter(spare.address, address);
       await kv.memberRemove({ ID }, CALL);
     });
-    await waitFor(life, 'the join ends', () => spare.exit);
+    await expectSoon(life, 'the join ends', () => spare.exit);
   },
 
   async 'join-without-settings'({ life, master, spare }) {
     await runOrFail(life, master, ['config set', 'service-node-port-range=30000-32768']);
     for (const box of life.masters) await lose(life, box, 'pki/cluster.json');
     await joinBox(life, spare);
-    await waitFor(life, 'the join ends', () => spare.isReady || spare.exit);
+    await expectSoon(life, 'the join ends', () => spare.isReady || spare.exit);
     if (spare.exit !== undefined) life.lab.fail(`the join fails: ${spare.exit.message}`);
   },
 
   async 'join-outlasts-cas'({ life, master, spare }) {
     await joinBox(life, spare);
-    await waitFor(life, 'the joining master has its keys', () => recordOf(spare));
+    await expectSoon(life, 'the joining master has its keys', () => recordOf(spare));
     await spare.powerOff();
     await runOrFail(life, master, ['certs rotate', '--ca', '--timeout=90s']);
     await runOrFail(life, master, ['certs rotate', '--ca', '--finish', '--timeout=90s']);
@@ -66,7 +66,7 @@ export const KEPT_SCRIPTS = {
     await runOrFail(life, spare, ['backup restore', '--timeline=1']);
     spare.flags = { init: 'true' };
     spare.start();
-    await waitFor(life, 'the restored master is ready', () => spare.isReady || undefined);
+    await expectSoon(life, 'the restored master is ready', () => spare.isReady || undefined);
     await life.until(START_MS, async () => (await life.status(spare))?.backup?.conflict === true);
     keepUpTo(life, await loseCluster(life), revision);
     spare.history.isReplaced = false;
@@ -79,8 +79,13 @@ function lose({ lab }: Life, box: Box, path: string): Promise<void> {
   return box.remove(path);
 }
 
-async function waitFor<T>({ lab }: Life, what: string, find: () => Promise<T | undefined> | T | undefined): Promise<T> {
-  const found = await pollUntil<T>(lab.clock, { timeoutMs: START_MS, pauseMs: 50 }, async () => find());
+async function expectSoon<T>(
+  { lab }: Life,
+  what: string,
+  find: () => Promise<T | undefined> | T | undefined,
+): Promise<T> {
+  const wait = { clock: lab.clock, timeoutMs: START_MS, pauseMs: 50, onTimeout: () => undefined };
+  const found = await waitFor(wait, async () => (await find()) ?? pending());
   assert(found !== undefined, what);
   return found;
 }

@@ -14,7 +14,7 @@ import type { Member } from '../../member/member.ts';
 import type { MetricSample } from '../../member/observer.ts';
 import { REQUESTS } from '../archive/requests.ts';
 import type { Host } from '../host/host.ts';
-import { pollUntil } from '../host/wait.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import { writerOf } from '../master/state/generation/generation.ts';
 import { GENERATION_RANGE, parseGeneration } from '../master/state/generation/records.ts';
 import type { Logger } from '../process/log.ts';
@@ -89,10 +89,10 @@ export class MemberBackup {
   async watchForFailure(): Promise<void> {
     const { clock } = this.#member.io;
     await sleep(clock, TRIAL_MS.least);
-    await pollUntil(clock, { timeoutMs: TRIAL_MS.most }, () => {
+    await waitFor({ clock, timeoutMs: TRIAL_MS.most, onTimeout: () => false }, () => {
       const status = this.#archiver?.status();
       if (status?.isFailing === true) throw new Error(`it cannot use the archive: ${this.#archiver?.failure}`);
-      return status?.isLeader !== true || status.revision > 0 || undefined;
+      return status?.isLeader !== true || status.revision > 0 || pending();
     });
   }
 

@@ -7,8 +7,8 @@ import { planRepairs, type Repair } from '../../backup/repair/plan.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { sleep } from '../../io/timers.ts';
 import { whileWaiting } from '../archive/progress.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import type { Scope } from './deletions.ts';
 import { type Report, rangeLines, rangesData } from './reports.ts';
 
@@ -64,15 +64,15 @@ async function assertStopped(archive: Archive, repairs: readonly Repair[], clock
   const known = repairs.flatMap(({ listing }) => objectsOf(listing));
   const names = new Set(known.map(({ name }) => name));
   const isRecent = known.some(({ timeMs }) => clock.wallMs() - timeMs <= overMs);
-  const untilMs = clock.nowMs() + (isRecent ? ARCHIVER_LIMITS.heartbeatMs + uploadMs : 0);
-  for (; ; await sleep(clock, watchMs)) {
+  const timeoutMs = isRecent ? ARCHIVER_LIMITS.heartbeatMs + uploadMs : 0;
+  await waitFor({ clock, timeoutMs, pauseMs: watchMs }, async (isLast) => {
     for (const { timeline } of repairs.map(({ listing }) => listing))
       if (objectsOf(await archive.list(timeline)).some(({ name }) => !names.has(name)))
         throw new UsageError(
           `a running cluster writes to timeline ${timeline.number}: stop it, or turn its backup off, until the repair is done`,
         );
-    if (clock.nowMs() >= untilMs) return;
-  }
+    return isLast || pending();
+  });
 }
 
 function historyData({ objects, timeline }: Placed): object {

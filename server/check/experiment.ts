@@ -3,7 +3,7 @@ import type { Service } from '../../apiserver/api/core/service.ts';
 import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { createIdleTimer, pollUntil } from '../host/wait.ts';
+import { createIdleTimer, pending, waitFor } from '../host/wait.ts';
 import type { CheckApi } from './api.ts';
 import { explainKubelet, isPullError } from './causes.ts';
 import { CHECK_LIMITS } from './limits.ts';
@@ -138,10 +138,13 @@ export class Experiment {
   }
 
   #poll<T>(timeoutMs: number, attempt: () => Promise<T | undefined>): Promise<T | undefined> {
-    return pollUntil(nodeClock, { timeoutMs, pauseMs: CHECK_LIMITS.pollMs }, () => {
-      this.#options.signal.throwIfAborted();
-      return attempt();
-    });
+    return waitFor(
+      { clock: nodeClock, timeoutMs, pauseMs: CHECK_LIMITS.pollMs, onTimeout: () => undefined },
+      async () => {
+        this.#options.signal.throwIfAborted();
+        return (await attempt()) ?? pending();
+      },
+    );
   }
 
   #sayOnce(key: string, line: string): void {

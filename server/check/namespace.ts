@@ -5,7 +5,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import type { Namespace } from '../../apiserver/api/core/namespace.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { listAll } from '../../kube-client/list.ts';
-import { pollUntil } from '../host/wait.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import type { CheckApi } from './api.ts';
 import { CHECK_LIMITS } from './limits.ts';
 
@@ -36,10 +36,10 @@ export async function createNamespace(api: CheckApi, lifeSeconds: number): Promi
 
 /** Deletes a namespace, and reports whether it is gone. */
 export async function removeNamespace(api: CheckApi, name: string): Promise<boolean> {
-  const isGone = async () => (await api.read(`${NAMESPACES}/${name}`)) === undefined || undefined;
+  const isGone = async () => (await api.read(`${NAMESPACES}/${name}`)) === undefined || pending();
   try {
     await startRemoval(api, name);
-    return (await pollUntil(nodeClock, { timeoutMs: CHECK_LIMITS.removalMs }, isGone)) === true;
+    return await waitFor({ clock: nodeClock, timeoutMs: CHECK_LIMITS.removalMs }, isGone);
   } catch {
     return false;
   }

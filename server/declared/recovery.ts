@@ -7,11 +7,12 @@ import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { relate, type Sighting, sightingOf } from '../../member/lineage/relation.ts';
 import type { Member } from '../../member/member.ts';
 import type { Member as Entry } from '../../proto/gen/etcd.ts';
+import { waitFor } from '../host/wait.ts';
 import { isEntryOf, type Peer, runs } from './decide.ts';
 import { describeJoining, describeRival } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { asDeclared, including, survey } from './peers.ts';
-import { repeat } from './settle.ts';
+import { endlessRetries } from './settle.ts';
 
 interface RecoveryWatch {
   /** Returns undefined if the declaration cannot be read. */
@@ -112,5 +113,8 @@ export async function finishRecovery(member: Member, recoverAt: number | undefin
   if (recoverAt === undefined || member.otherMembers().length > 0) return;
   const revision = recoverAt + Number(DEFAULT_BUMP);
   if (member.machine.revision < recoverAt || member.machine.revision >= revision) return;
-  await repeat(member, () => raiseRevision(member, { revision, ifBelow: revision }).then(() => true));
+  await waitFor(
+    endlessRetries(member),
+    async () => member.isRunning && raiseRevision(member, { revision, ifBelow: revision }),
+  );
 }

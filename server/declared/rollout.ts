@@ -1,9 +1,8 @@
 /** Checks that a StatefulSet's rolling update will not stop a member that the quorum needs. */
 
-import { createFailure } from '../../config/usage-error.ts';
 import type { InitialMember } from '../../member/config.ts';
 import type { PeerStanding } from '../../proto/gen/peer.ts';
-import { pollUntil } from '../host/wait.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import { isEntryOf, type Peer, runs } from './decide.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { findQuorum, type PeerIo, survey } from './peers.ts';
@@ -30,16 +29,12 @@ const REMEDY =
 /** Returns once the members can be restarted from the last to the first, or have no quorum. Errors: ExitError. */
 export async function checkRollout(io: PeerIo, options: RolloutOptions): Promise<void> {
   const timeoutMs = Math.min(options.timeoutMs, DECLARED_LIMITS.rolloutMs);
-  await pollUntil(io.clock, { timeoutMs, pauseMs: DECLARED_LIMITS.roundMs }, async (isLast) => {
+  const safe = await waitFor({ clock: io.clock, timeoutMs, pauseMs: DECLARED_LIMITS.roundMs }, async (isLast) => {
     const verdict = await judge(io, options);
-    if ('obstacle' in verdict) {
-      if (isLast) throw createFailure(`${verdict.obstacle}. ${REMEDY}`);
-      return undefined;
-    }
-    if (verdict.mayChange === true && !isLast) return undefined;
-    options.say(verdict.safe);
-    return true;
+    if ('obstacle' in verdict) return pending(`${verdict.obstacle}. ${REMEDY}`);
+    return verdict.mayChange === true && !isLast ? pending() : verdict.safe;
   });
+  options.say(safe);
 }
 
 /**

@@ -1,9 +1,8 @@
 /** What a declared member does by itself once it runs. Each function repeats its attempts until the member stops. */
 
-import { StoreError } from '../../base/store-error.ts';
 import type { Logger } from '../../io/interfaces.ts';
-import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
+import { pending, storeRetries, type Wait, waitFor } from '../host/wait.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { ensureRootUser } from './root-user.ts';
 
@@ -11,26 +10,23 @@ import { ensureRootUser } from './root-user.ts';
 export async function becomeVoter(member: Member, logger: Logger): Promise<void> {
   if (!member.isLearner) return;
   const promotion = { case: 'memberPromote', memberPromote: { ID: member.id } } as const;
-  await repeat(member, async () => {
+  await waitFor(endlessRetries(member), async () => {
+    if (!member.isRunning) return false;
     if (member.isLearner) await member.ask(member.leader, promotion, member.times.requestTimeoutMs);
-    return !member.isLearner;
+    return !member.isLearner || pending();
   });
   if (member.isRunning) logger.info({}, 'this member has caught up, and votes');
 }
 
 /** Brings the user root up to date, and enables authentication. */
 export async function applyRootPassword(member: Member, password: string, logger: Logger): Promise<void> {
-  await repeat(member, async () => {
-    if (await ensureRootUser(member, password)) logger.info({}, 'applied --root-password-file');
-    return true;
-  });
+  const ensure = () => member.isRunning && ensureRootUser(member, password);
+  if (await waitFor(endlessRetries(member), ensure)) logger.info({}, 'applied --root-password-file');
 }
 
-/** Repeats an attempt while it returns false or fails with a StoreError. */
-export async function repeat(member: Member, attempt: () => Promise<boolean>): Promise<void> {
-  const failed = (error: unknown): false => {
-    if (error instanceof StoreError) return false;
-    throw error;
-  };
-  while (member.isRunning && !(await attempt().catch(failed))) await sleep(member.io.clock, DECLARED_LIMITS.roundMs);
-}
+/** Returns a wait that repeats an attempt after any StoreError. The attempt must end it when the member stops. */
+export const endlessRetries = ({ io }: Member): Wait => ({
+  ...storeRetries(io.clock),
+  timeoutMs: Number.POSITIVE_INFINITY,
+  pauseMs: DECLARED_LIMITS.roundMs,
+});

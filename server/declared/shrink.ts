@@ -5,7 +5,7 @@ import { sleep } from '../../io/timers.ts';
 import type { InitialMember } from '../../member/config.ts';
 import { relate } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { pollUntil } from '../host/wait.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import { formatMember } from '../membership/steps.ts';
 import { isEntryOf, type Peer, type Quorum, runs } from './decide.ts';
 import { DECLARED_LIMITS } from './limits.ts';
@@ -139,13 +139,12 @@ function describeStray(
 
 const isStopped = (peer: Peer): boolean => runs(peer).match({ yes: () => false, no: () => true, unknown: () => false });
 
-async function surveyUntilRunning(io: PeerIo, { declared, waitMs }: ShrinkOptions): Promise<readonly Peer[]> {
-  const peers = await pollUntil(io.clock, { timeoutMs: waitMs, pauseMs: DECLARED_LIMITS.roundMs }, async (isLast) => {
+function surveyUntilRunning(io: PeerIo, { declared, waitMs }: ShrinkOptions): Promise<readonly Peer[]> {
+  return waitFor({ clock: io.clock, timeoutMs: waitMs, pauseMs: DECLARED_LIMITS.roundMs }, async (isLast) => {
     const found = await survey(io, declared);
     // Members that are all blank have no cluster yet.
-    return isLast || found.some(knowsMembers) || found.every(({ standing }) => standing?.isBlank) ? found : undefined;
+    return isLast || found.some(knowsMembers) || found.every(({ standing }) => standing?.isBlank) ? found : pending();
   });
-  return peers ?? [];
 }
 
 /** Removes one member, unless the store finds that this would endanger the quorum. Returns the obstacle, if any. */

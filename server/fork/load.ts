@@ -1,10 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { compactBytes } from '../../apiserver/registry/stored-form.ts';
 import { encodeStored } from '../../apiserver/store/served-bytes.ts';
-import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
+import type { StoreErrorCode } from '../../base/store-error.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { EMPTY_PUT_REQUEST, type PutRequest } from '../../proto/gen/etcd.ts';
+import { storeRetries, waitFor } from '../host/wait.ts';
 import type { ForkImage } from './image.ts';
 import { FORK_LIMITS } from './limits.ts';
 
@@ -85,12 +87,8 @@ const PASSING: readonly StoreErrorCode[] = ['NO_LEADER', 'LEADER_CHANGED', 'TIME
 
 async function write(puts: readonly PutRequest[], kv: KvClient): Promise<number> {
   const success = puts.map((requestPut) => ({ request: { case: 'requestPut', requestPut } as const }));
-  for (const untilMs = Date.now() + FORK_LIMITS.batchMs; ; await pause(FORK_LIMITS.retryMs)) {
-    try {
-      const { header } = await kv.txn({ compare: [], success, failure: [] }, { timeoutMs: FORK_LIMITS.batchMs });
-      return header?.revision ?? 0;
-    } catch (error) {
-      if (!(error instanceof StoreError && PASSING.includes(error.code)) || Date.now() >= untilMs) throw error;
-    }
-  }
+  const { batchMs: timeoutMs, retryMs: pauseMs } = FORK_LIMITS;
+  const wait = { ...storeRetries(nodeClock, (code) => PASSING.includes(code)), timeoutMs, pauseMs };
+  const { header } = await waitFor(wait, () => kv.txn({ compare: [], success, failure: [] }, { timeoutMs }));
+  return header?.revision ?? 0;
 }

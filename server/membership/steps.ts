@@ -2,9 +2,9 @@ import { StoreError } from '../../base/store-error.ts';
 import { createFailure } from '../../config/usage-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { statusOf } from '../../etcd-client/status.ts';
-import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { CALL, HOST_LIMITS } from '../host/limits.ts';
+import { CALL } from '../host/limits.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import { explainError, explainErrors } from '../process/explain.ts';
 import { addLearner, type ClusterAccess, promoteLearner, removeById } from './changes.ts';
 import { hasSeceded } from './secession.ts';
@@ -101,24 +101,18 @@ export async function waitUntilStarted(
   how: (members: readonly Member[]) => string,
 ): Promise<void> {
   let isAnnounced = false;
-  for (const untilMs = clock.nowMs() + timeoutMs; ; await sleep(clock, HOST_LIMITS.retryMs)) {
+  await waitFor({ clock, timeoutMs }, async () => {
     const { members } = await explainErrors(
       cluster.memberList({ linearizable: true }, CALL),
       'cannot list the members',
     );
     const own = members.find((member) => member.ID === ID);
     if (own === undefined) throw createFailure(`${ID.toString(16)} was removed in the meantime`);
-    if (own.name !== '') {
-      if (isAnnounced) say(`${formatMember(own)} has started`);
-      return;
-    }
-    if (!isAnnounced) {
-      say(how(members));
-      isAnnounced = true;
-    }
-    if (clock.nowMs() > untilMs)
-      throw createFailure(`${name} did not start in time; start it and run this command again`);
-  }
+    if (own.name !== '') return isAnnounced && say(`${formatMember(own)} has started`);
+    if (!isAnnounced) say(how(members));
+    isAnnounced = true;
+    return pending(`${name} did not start in time; start it and run this command again`);
+  });
 }
 
 /** Waits until the learner has caught up, and promotes it. Errors: ExitError. */

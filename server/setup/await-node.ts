@@ -4,7 +4,7 @@ import { loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 import { CheckApi } from '../check/api.ts';
 import { readPodError, readPodsOn } from '../check/survey.ts';
 import { nodeHost } from '../host/node.ts';
-import { createIdleTimer } from '../host/wait.ts';
+import { createIdleTimer, type Pending, pending, waitFor } from '../host/wait.ts';
 import { CONTROLLERS_PAUSE } from '../master/recovery/pause.ts';
 import { adminAccess } from '../master/state/admin-api.ts';
 import { requireRecord } from '../master/state/directory.ts';
@@ -18,7 +18,7 @@ import { BALANCER, NODE } from './places.ts';
 import { query } from './program.ts';
 import { hasFiles } from './read.ts';
 import { describeAwaitedPod, findAwaited, findLoggedError, NETWORK } from './readiness.ts';
-import { waitFor } from './wait.ts';
+import { printedWait } from './wait.ts';
 
 type Machine = Pick<Choices, 'name' | 'role'> & Partial<Pick<Choices, 'ignored'>>;
 
@@ -60,19 +60,17 @@ export async function awaitNode(machine: Machine, say: Say): Promise<boolean> {
 async function awaitReadiness({ name, role }: Machine, say: Say): Promise<'ready' | 'no-network'> {
   const idleMs = createIdleTimer(nodeHost.clock);
   let lacksPlugin = false;
-  const look = async ({ read }: CheckApi): Promise<string | undefined> => {
+  const look = async ({ read }: CheckApi): Promise<Pending | undefined> => {
     const node = await read<Node>(`/api/v1/nodes/${name}`);
-    if (node === undefined) return 'the kubelet to register';
+    if (node === undefined) return pending('the kubelet to register');
     const pods = await readPodsOn(read, name);
     const awaited = (await findAwaitedPod(pods, role)) ?? findAwaited(node);
     const isSettled = idleMs(awaited) > SETUP_LIMITS.pluginMs;
     lacksPlugin = isSettled && awaited === NETWORK && !pods.some(mayBePlugin) && !hasFiles(NODE.cniConfig);
-    return lacksPlugin ? undefined : awaited;
+    return lacksPlugin || awaited === undefined ? undefined : pending(awaited);
   };
   // On a master too, this shows that the balancer and the kubelet's credentials work. Those may not exist yet.
-  await waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, advice: 'see journalctl -u kubelet' }, () =>
-    withApi('worker', look),
-  );
+  await waitFor(printedWait(say, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), () => withApi('worker', look));
   return lacksPlugin ? 'no-network' : 'ready';
 }
 

@@ -9,7 +9,7 @@ import type { Report } from '../check/model.ts';
 import { runCheck } from '../check/run.ts';
 import { formatFailures, formatOutline } from '../check/text.ts';
 import { nodeHost } from '../host/node.ts';
-import { pollUntil } from '../host/wait.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Choices, Say } from './model.ts';
 
@@ -25,22 +25,21 @@ export async function checkNode(api: CheckApi, machine: Machine, say: Say): Prom
     said.add(line);
   };
   const quietUntilMs = nodeHost.clock.nowMs() + CHECK_LIMITS.quietMs;
-  const times = { timeoutMs: CHECK_LIMITS.settleMs, pauseMs: SETUP_LIMITS.pollMs };
-  const hasPassed = await pollUntil(nodeHost.clock, times, async (isLast) => {
+  const wait = { clock: nodeHost.clock, timeoutMs: CHECK_LIMITS.settleMs, pauseMs: SETUP_LIMITS.pollMs };
+  return waitFor({ ...wait, onTimeout: () => false }, async (isLast) => {
     const report = await attempt(api, machine, sayOnce);
-    if (report === undefined) return undefined;
+    if (report === undefined) return pending();
     const failure = report.steps.find(({ result }) => result === 'failed');
     // The kubelet has repeated a pull already.
     if (failure !== undefined && failure.step !== 'pull' && !isLast) {
       if (nodeHost.clock.nowMs() > quietUntilMs)
         sayOnce(`waiting for the step ${failure.step} of the check: ${failure.failed[0]?.cause}`);
-      return undefined;
+      return pending();
     }
     const notes = report.notes.map((note) => `note: ${note}`);
     for (const line of [...formatOutline(report.steps), ...notes, ...formatFailures(report.steps)]) say(`  ${line}`);
     return failure === undefined;
   });
-  return hasPassed === true;
 }
 
 async function attempt(api: CheckApi, { name, role }: Machine, say: Say): Promise<Omit<Report, 'result'> | undefined> {

@@ -2,6 +2,7 @@ import { counted } from '../../base/counted.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { invalidValue } from '../../config/usage-error.ts';
 import { nodeHost } from '../host/node.ts';
+import { waitFor } from '../host/wait.ts';
 import type { CreatedToken } from '../master/membership/token-commands.ts';
 import { apiOf, CONFLICT } from '../master/state/admin-api.ts';
 import { machineAt, requireRecord } from '../master/state/directory.ts';
@@ -16,7 +17,7 @@ import { readIfAny } from './read.ts';
 import { when } from './steps.ts';
 import { apiUrlsOf } from './survey.ts';
 import { formatSetupToken, parseSetupToken, type SetupToken } from './token.ts';
-import { withAttempts } from './wait.ts';
+import { MASTER_RETRIES } from './wait.ts';
 
 export type JoinCommands = Readonly<Record<Role, { readonly token: string; readonly command: string }>>;
 
@@ -107,4 +108,4 @@ async function createMasterToken(ttlMs: number): Promise<SetupToken> {
 }
 
 const createToken = async (...flags: readonly string[]): Promise<CreatedToken> =>
-  JSON.parse(await withAttempts(() => execute(keelson('token', 'create', '--output=json', ...flags))));
+  JSON.parse(await waitFor(MASTER_RETRIES, () => execute(keelson('token', 'create', '--output=json', ...flags))));

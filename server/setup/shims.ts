@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { pending, waitFor } from '../host/wait.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Say } from './model.ts';
-import { waitFor } from './wait.ts';
+import { printedWait } from './wait.ts';
 
 /** Docker's shims have another namespace. */
 const COMMAND_LINE = /^[^\0]*containerd-shim[^\0]*\0-namespace\0k8s\.io\0/;
@@ -15,9 +16,9 @@ const CONTROL_GROUP = /:\/system\.slice\/containerd\.service$/m;
 export function killShims(say: Say): Promise<void> {
   let pids = findShims();
   for (const pid of pids) kill(pid);
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.exitMs, advice: 'they may be blocked on a volume' }, async () => {
+  return waitFor(printedWait(say, SETUP_LIMITS.exitMs, 'they may be blocked on a volume'), async () => {
     pids = pids.filter((pid) => existsSync(`/proc/${pid}`));
-    return pids.length === 0 ? undefined : "the Pods' last processes";
+    return pids.length === 0 ? undefined : pending("the Pods' last processes");
   });
 }
 

@@ -6,6 +6,7 @@ import { assert } from '../../base/assert.ts';
 import { VERSION } from '../../base/version.ts';
 import { SETUP_VERSION_ANNOTATION } from '../../workloads/components.ts';
 import { nodeHost } from '../host/node.ts';
+import { pending, waitFor } from '../host/wait.ts';
 import { parsePresharedToken } from '../master/membership/preshared-token.ts';
 import { listFor } from '../master/membership/token-commands.ts';
 import { apiOf, CONFLICT, NOT_FOUND } from '../master/state/admin-api.ts';
@@ -31,7 +32,7 @@ import { updateKubeProxy } from './update/addons.ts';
 import { drain } from './update/drain.ts';
 import { returnToService } from './update/service.ts';
 import { awaitMasters } from './update/turn.ts';
-import { waitFor, withAttempts } from './wait.ts';
+import { MASTER_RETRIES, printedWait } from './wait.ts';
 
 interface Context extends Situation {
   readonly ledger: Ledger;
@@ -42,10 +43,13 @@ interface Context extends Situation {
 export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: Context): Promise<unknown> }>> = {
   'finish-bootstrap': {
     text: 'store the shared settings in the cluster, and delete its first token',
-    run: (context) => withAttempts(() => finishBootstrap(context)),
+    run: (context) => waitFor(MASTER_RETRIES, () => finishBootstrap(context)),
   },
   'await-backup': { text: 'wait for the first upload of the backup', run: awaitBackup },
-  'allow-learning': { text: "let balancers read the masters' addresses", run: () => withAttempts(allowLearning) },
+  'allow-learning': {
+    text: "let balancers read the masters' addresses",
+    run: () => waitFor(MASTER_RETRIES, allowLearning),
+  },
   kubeconfig: { text: "write an administrator's ~/.kube/config", run: writeKubeconfig },
   join: { text: "run kubeadm join through the balancer, with the node's labels and taints", run: joinNode },
   label: { text: `label the node ${CONTROL_PLANE}`, run: labelNode },
@@ -80,7 +84,7 @@ function updateOf({ update }: Request): Update {
 /** Only `keelson status` reads the annotation, so a failure does not fail the command. */
 async function annotateNode({ request: { name }, say }: Context): Promise<void> {
   const body = { metadata: { annotations: { [SETUP_VERSION_ANNOTATION]: VERSION } } };
-  await withAttempts(() => connectAsKubelet().call('PATCH', `/api/v1/nodes/${name}`, body)).catch(() =>
+  await waitFor(MASTER_RETRIES, () => connectAsKubelet().call('PATCH', `/api/v1/nodes/${name}`, body)).catch(() =>
     say('The Node could not be annotated, so keelson status will report it as outdated.'),
   );
 }
@@ -95,14 +99,14 @@ async function finishBootstrap({ request, cluster }: Context): Promise<void> {
 }
 
 function awaitBackup({ say }: Context): Promise<void> {
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.backupMs, advice: 'see journalctl -u keelson-server' }, async () => {
+  return waitFor(printedWait(say, SETUP_LIMITS.backupMs, 'see journalctl -u keelson-server'), async () => {
     const { backup }: Observation = JSON.parse((await query(...keelson('status', '--output=json'))) || '{}');
-    return backup !== undefined && backup.revision > 0 && !backup.failing ? undefined : 'the backup';
+    return backup !== undefined && backup.revision > 0 && !backup.failing ? undefined : pending('the backup');
   });
 }
 
 async function writeKubeconfig({ ledger, facts: { administrator } }: Context): Promise<void> {
-  const text = await withAttempts(() => execute(keelson('kubeconfig', `--server=https://${BALANCER}`)));
+  const text = await waitFor(MASTER_RETRIES, () => execute(keelson('kubeconfig', `--server=https://${BALANCER}`)));
   await ledger.write({ path: administrator.kubeconfig, text, mode: 0o600, owner: administrator.owner });
 }
 
@@ -129,7 +133,7 @@ async function respectClusterSettings(context: Context, token: SetupToken): Prom
   const path = '/api/v1/namespaces/kube-system/configmaps/kubelet-config';
   const found =
     context.request.role === 'master'
-      ? await withAttempts(() => apiOf(MASTER)('GET', path))
+      ? await waitFor(MASTER_RETRIES, () => apiOf(MASTER)('GET', path))
       : await (await connectWithToken({ host: nodeHost, urls: cluster.apiUrls, token, onWaiting })).get(path);
   const file = kubeletDefaults(context, `${facts.kubeletSettings}\n${found?.data?.kubelet ?? ''}`);
   if (isWritable(facts, file.path)) await ledger.write(file);
@@ -137,23 +141,23 @@ async function respectClusterSettings(context: Context, token: SetupToken): Prom
 
 /** kubeadm rejects a name whose Node is ready, as a master's own still is shortly after an undo. */
 function awaitFreeName({ request: { name }, say }: Context): Promise<void> {
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, advice: 'see journalctl -u keelson-server' }, async () => {
+  return waitFor(printedWait(say, SETUP_LIMITS.nameMs, 'see journalctl -u keelson-server'), async () => {
     const node = await apiOf(MASTER)<Node>('GET', `/api/v1/nodes/${name}`, { tolerated: NOT_FOUND });
-    return node !== undefined && isReady(node) ? `another node with the name ${name} to stop` : undefined;
+    return node !== undefined && isReady(node) ? pending(`another node with the name ${name} to stop`) : undefined;
   });
 }
 
 /** A kubelet may not give itself this label, and does not taint a Node that exists already. */
 function labelNode({ request, say }: Context): Promise<void> {
   const [api, path] = [apiOf(MASTER), `/api/v1/nodes/${request.name}`];
-  return waitFor({ say, timeoutMs: SETUP_LIMITS.readyMs, advice: 'see journalctl -u kubelet' }, async () => {
+  return waitFor(printedWait(say, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), async () => {
     const node = await api<Node>('GET', path, { tolerated: NOT_FOUND });
-    if (node === undefined) return 'the kubelet to register';
+    if (node === undefined) return pending('the kubelet to register');
     const { labels = {}, resourceVersion } = node.metadata;
     // Without the flag, the user's own changes of the taint stay.
     if (CONTROL_PLANE in labels && request.isSchedulable === undefined) return undefined;
     const taints = [...(node.spec.taints ?? []).filter(({ key }) => key !== CONTROL_PLANE), ...masterTaintsOf(request)];
     const body = { metadata: { resourceVersion, labels: masterLabelsOf(request) }, spec: { taints } };
-    return (await api('PATCH', path, { body, tolerated: CONFLICT })) ? undefined : 'the kubelet to register';
+    return (await api('PATCH', path, { body, tolerated: CONFLICT })) ? undefined : pending('the kubelet to register');
   });
 }

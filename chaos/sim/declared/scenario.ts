@@ -1,7 +1,7 @@
 /** Plays random steps of Helm and kubectl on declared members, during faults, and checks the cluster after each. */
 
 import type { DeclaredRestore } from '../../../config/member/declared-options.ts';
-import { pollUntil } from '../../../server/host/wait.ts';
+import { pending, waitFor } from '../../../server/host/wait.ts';
 import { Site } from '../life/site.ts';
 import type { World } from '../world.ts';
 import type { Pod } from './pod.ts';
@@ -199,7 +199,8 @@ class Scenario {
   }
 
   async #await<T>(failure: string, attempt: () => T | undefined | Promise<T | undefined>): Promise<T> {
-    const result = await pollUntil(this.#site.clock, { timeoutMs: SETTLE_MS }, attempt);
+    const wait = { clock: this.#site.clock, timeoutMs: SETTLE_MS, onTimeout: () => undefined };
+    const result = await waitFor(wait, async () => (await attempt()) ?? pending());
     if (result !== undefined) return result;
     const states = this.#release.pods.map(({ name, serving, reason }) => `${name}: ${serving ? 'serves' : reason}`);
     throw new Error(`${failure}; ${states.join('; ')}`);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { SettingName, Settings } from '../../../config/settings.ts';
 import { createFailure, EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
 import type { Host } from '../../host/host.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { ACTIVE, ASIDE, COMPONENTS, moveManifests } from '../../kubeadm/manifests.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
@@ -41,8 +41,8 @@ export function portTakerOf(
   if (kubeadm === undefined || !isOnEtcd(adoption)) return undefined;
   return async (host, port) => {
     await moveManifests(kubeadm.directory, ['kube-apiserver'], ASIDE);
-    const times = { timeoutMs: ADOPT_LIMITS.releaseMs, pauseMs: ADOPT_LIMITS.portPollMs };
-    if (await pollUntil(clock, times, async () => (await bindOnce(host, port)) !== 'EADDRINUSE' || undefined)) return;
+    const wait = { clock, timeoutMs: ADOPT_LIMITS.releaseMs, pauseMs: ADOPT_LIMITS.portPollMs, onTimeout: () => false };
+    if (await waitFor(wait, async () => (await bindOnce(host, port)) !== 'EADDRINUSE' || pending())) return;
     await moveManifests(kubeadm.directory, ['kube-apiserver'], ACTIVE);
     throw createFailure(
       `port ${port} stayed in use without the kube-apiserver's manifest, which is now back; check that the kubelet runs`,
@@ -81,12 +81,10 @@ export const retirementReconciler = (machine: MasterMachine, end: (ending: Endin
 /** Stops the master for good, and resolves when it has exited. Errors: UsageError if it keeps running. */
 export async function retire(machine: MasterMachine): Promise<void> {
   await writeText(retiredFile(machine), `${retiredText(machine)}\n`, machine.disk);
-  const lock = await pollUntil(machine.clock, { timeoutMs: ADOPT_LIMITS.stepMs }, (isLast) =>
-    lockedDirectory(machine.root, machine.disk).catch((error: unknown) =>
-      error instanceof UsageError && !isLast ? undefined : Promise.reject(error),
-    ),
-  );
-  await lock?.release();
+  const isTransient = (error: unknown): boolean => error instanceof UsageError;
+  const wait = { clock: machine.clock, timeoutMs: ADOPT_LIMITS.stepMs, isTransient };
+  const lock = await waitFor(wait, () => lockedDirectory(machine.root, machine.disk));
+  await lock.release();
 }
 
 /** Returns a runtime whose member follows kubeadm's etcd, if that is still the master's store. */

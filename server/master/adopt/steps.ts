@@ -6,13 +6,13 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
 import { hostOf } from '../../host/url.ts';
-import { pollUntil, retry } from '../../host/wait.ts';
+import { pending, storeRetries, waitFor } from '../../host/wait.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import {
-  awaitCluster,
   checkRollout,
   describeAwaited,
   type RolloutIo,
+  readClusterWhen,
   retryRollout,
   storeTarget,
 } from '../rollout/command.ts';
@@ -41,7 +41,7 @@ export async function finishAdoption(io: RolloutIo, takeover: Takeover): Promise
     await assertNoIdentity(io, takeover.storePrefix);
     io.say('switching from etcd to the masters');
     await takeover.switchStores();
-    state = await retry(io.clock, () => readCluster(io.kv));
+    state = await waitFor(storeRetries(io.clock), () => readCluster(io.kv));
   }
   // No master may be able to go back to the snapshot when the first one accepts writes again.
   if (step.stage === 'stopped') state = await beginSteps(io, { stage: 'stopped' });
@@ -86,7 +86,7 @@ const nextStep = async (io: RolloutIo, step: Step, { records }: ClusterState): P
 
 /** Waits until all masters have taken the step of `revision`, which is undefined if another write came first. */
 const waitForMasters = (io: RolloutIo, revision: number | undefined): Promise<ClusterState> =>
-  awaitCluster(
+  readClusterWhen(
     { ...io, say: () => undefined },
     {
       findAwaited: (state) => {
@@ -136,10 +136,9 @@ export async function assertNoIdentity(
   const before = await readLeases();
   if (before.size === 0) return;
   say(`checking for ${ADOPT_LIMITS.identityMs / 1000} s that no kube-apiserver runs`);
-  const renewed = await pollUntil(
-    clock,
-    { timeoutMs: ADOPT_LIMITS.identityMs },
-    async () => [...(await readLeases())].find(([name, revision]) => before.get(name) !== revision)?.[0],
+  const renewed = await waitFor(
+    { clock, timeoutMs: ADOPT_LIMITS.identityMs, onTimeout: () => undefined },
+    async () => [...(await readLeases())].find(([name, revision]) => before.get(name) !== revision)?.[0] ?? pending(),
   );
   if (renewed !== undefined)
     throw createFailure(

@@ -1,9 +1,9 @@
 import type { TakenBase } from '../../../backup/write/base-requests.ts';
 import { messageOf } from '../../../base/error-message.ts';
-import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
+import { createFailure } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import type { Reconciler } from '../reconciler/reconciler.ts';
 import { BASE_REQUEST, type BaseRecord, readBackupRecord, writeBackupRecord } from './records.ts';
 
@@ -13,14 +13,13 @@ export async function requestBase(
   { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<TakenBase> {
   const asked = await writeBackupRecord(kv, BASE_REQUEST, { value: { isPending: true } });
-  const base = await pollUntil(clock, { timeoutMs }, async () => {
+  const unanswered = pending('no base was archived within --timeout; the request stays, see keelson status');
+  return waitFor({ clock, timeoutMs }, async () => {
     const { value, modRevision } = await readBackupRecord(kv, BASE_REQUEST);
-    if (modRevision <= asked) return undefined;
+    if (modRevision <= asked) return unanswered;
     if (value.error !== undefined) throw createFailure(`the leader cannot take a base: ${value.error}`);
-    return value.base;
+    return value.base ?? unanswered;
   });
-  if (base !== undefined) return base;
-  throw new ExitError(EXIT.failure, 'no base was archived within --timeout; the request stays, see keelson status');
 }
 
 /** Lets the leader answer `requestBase`. A run does not wait for the upload. */

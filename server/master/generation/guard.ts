@@ -1,7 +1,7 @@
 import { judgeSuccessor, type PeriodAges, type Succession } from '../../../base/quorum-period.ts';
 import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
 import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
 import { describeGeneration, type Generation, merge, supersedes, threatens } from '../state/generation/generation.ts';
@@ -104,8 +104,11 @@ export class GenerationGuard {
 
   /** Waits, for a bounded time, until old masters that start would find this generation in the archive. */
   async untilAnnounced(): Promise<void> {
-    const wait = { timeoutMs: GENERATION_LIMITS.archiveMs, pauseMs: GENERATION_LIMITS.announcedPollMs };
-    await pollUntil(this.#host.clock, wait, () => !this.#isUnannounced || undefined);
+    const { archiveMs: timeoutMs, announcedPollMs: pauseMs } = GENERATION_LIMITS;
+    await waitFor(
+      { clock: this.#host.clock, timeoutMs, pauseMs },
+      (isLast) => isLast || !this.#isUnannounced || pending(),
+    );
   }
 
   #trackQuorum(): void {

@@ -3,10 +3,10 @@
 import { messageOf } from '../../../base/error-message.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import {
-  awaitCluster,
   checkRollout,
   describeAwaited,
   type RolloutIo,
+  readClusterWhen,
   retryRollout,
   storeTarget,
   withRolloutIo,
@@ -182,7 +182,7 @@ function awaitRest(io: RolloutIo): Promise<ClusterState> {
   };
   const explain = (awaited: string): string =>
     `the rotation is paused: ${awaited}. Start or remove masters that are down; it then continues. See keelson status`;
-  return awaitCluster(io, { findAwaited, explain });
+  return readClusterWhen(io, { findAwaited, explain });
 }
 
 function reportFinished({ rotation, records, masters }: ClusterState, { say, found }: Run): void {

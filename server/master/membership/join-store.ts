@@ -4,7 +4,7 @@ import { every, sleep } from '../../../io/timers.ts';
 import { votersNeededToAdd } from '../../../member/reconfiguration.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
-import { retry } from '../../host/wait.ts';
+import { type Pending, pending, storeRetries, waitFor } from '../../host/wait.ts';
 import type { OpenMember } from '../../member/open.ts';
 import { addLearner, type ClusterAccess, promoteLearner } from '../../membership/changes.ts';
 import { initialCluster, leaderAsSeenBy } from '../../membership/steps.ts';
@@ -82,18 +82,17 @@ function unlessRemoved(error: unknown): undefined {
   throw error;
 }
 
-async function waitForLock(joiner: Joiner): Promise<JoinLock> {
+function waitForLock(joiner: Joiner): Promise<JoinLock> {
   const { cluster, clock, peerUrl, say } = joiner;
-  let awaited = '';
-  for (const untilMs = clock.nowMs() + MASTER_LIMITS.joinMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+  const onPending = ({ reason }: Pending): void => say(`waiting for ${reason}, which is joining or restarting`);
+  return waitFor({ clock, timeoutMs: MASTER_LIMITS.joinMs, onPending }, async (isLast) => {
     const lock = await retryStep(joiner, "cannot reach the masters' store", () =>
       tryJoinLock(cluster, peerUrl, clock),
     ).catch((error: unknown) => adviseRejoining(joiner, error));
     if (!('holder' in lock)) return lock;
-    if (clock.nowMs() > untilMs) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);
-    if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or restarting`);
-    awaited = lock.holder;
-  }
+    if (isLast) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);
+    return pending(lock.holder);
+  });
 }
 
 /** A master that may vote must keep its data. */
@@ -134,16 +133,15 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
 async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): Promise<void> {
   const { clock } = joiner;
   const voters = members.filter(({ isLearner }) => !isLearner);
-  for (const untilMs = clock.nowMs() + MASTER_LIMITS.callMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+  await waitFor({ clock, timeoutMs: MASTER_LIMITS.callMs }, async () => {
     const leaders = await Promise.all(voters.map((voter) => leaderAsSeenBy(joiner, voter, voters)));
     const unreachable = voters.find((_, i) => leaders[i] === undefined);
     const responding = leaders.filter((leader) => leader !== undefined).length;
-    if (unreachable === undefined || responding >= votersNeededToAdd(voters.length)) return;
-    if (clock.nowMs() > untilMs)
-      throw createFailure(
-        `cannot join: the master ${unreachable.name} does not respond at ${unreachable.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${unreachable.name}`,
-      );
-  }
+    if (unreachable === undefined || responding >= votersNeededToAdd(voters.length)) return undefined;
+    return pending(
+      `cannot join: the master ${unreachable.name} does not respond at ${unreachable.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${unreachable.name}`,
+    );
+  });
 }
 
 /**
@@ -177,4 +175,4 @@ const listMembers = async (joiner: Joiner): Promise<readonly Member[]> =>
 
 /** Retries a step for a bounded time while it fails with a store error. Errors: ExitError that begins with `what`. */
 const retryStep = <T>({ clock }: ClusterAccess, what: string, step: () => Promise<T>): Promise<T> =>
-  explainErrors(retry(clock, step), what);
+  explainErrors(waitFor(storeRetries(clock), step), what);

@@ -5,7 +5,7 @@ import { hasExited } from '../../../io/process-exit.ts';
 import { peerAddressOf } from '../../../member/config.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
-import { retry } from '../../host/wait.ts';
+import { storeRetries, waitFor } from '../../host/wait.ts';
 import { type ClusterAccess, removeById } from '../../membership/changes.ts';
 import { formatMember, leaderAsSeenBy } from '../../membership/steps.ts';
 import { explainErrors } from '../../process/explain.ts';
@@ -31,13 +31,13 @@ interface Successor extends ClusterAccess {
 /** Removes the member with this hexadecimal id, unless it is gone, has moved or responds. Errors: ExitError. */
 export async function removePredecessor(successor: Successor, id: string): Promise<void> {
   const { cluster, clock, peerUrl, say } = successor;
-  const listing = retry(clock, () => cluster.memberList({ linearizable: true }, CALL));
+  const listing = waitFor(storeRetries(clock), () => cluster.memberList({ linearizable: true }, CALL));
   const { members } = await explainErrors(listing, 'cannot list the masters');
   const old = members.find(({ ID, peerURLs }) => ID.toString(16) === id && peerURLs.includes(peerUrl));
   if (old === undefined) return;
   if ((await leaderAsSeenBy(successor, old)) !== undefined)
     throw createFailure(`cannot join: the master ${formatMember(old)} is running, and has the address ${peerUrl}`);
   say(`removing ${formatMember(old)}, the earlier master at this address`);
-  const removal = retry(clock, () => removeById(successor, old.ID));
+  const removal = waitFor(storeRetries(clock), () => removeById(successor, old.ID));
   await explainErrors(removal, `cannot remove ${formatMember(old)}`);
 }

@@ -16,7 +16,7 @@ import { MemberRemovedError } from '../../../member/start/removed.ts';
 import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
 import { isFenced } from '../../../storage/machine/alarms.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import type { MasterMachine, MasterRecord } from '../state/directory.ts';
 import { masterReserve } from '../state/reserve.ts';
 import type { WritableStore } from './commit.ts';
@@ -88,15 +88,13 @@ export async function withIsolatedMember<T>(
 /** After a crash, the database is behind the log, even in its list of members. Errors: StoreError. */
 async function replayLog(member: Member): Promise<void> {
   const { commit } = member.raftStatus();
-  const isLoaded = await pollUntil(
-    member.io.clock,
-    { timeoutMs: RECOVERY_LIMITS.replayMs, pauseMs: member.times.tickMs },
-    () => {
-      if (member.machine.applied >= commit) return true;
-      return void member.assertServing();
-    },
-  );
-  if (!isLoaded) throw new StoreError('TIMEOUT', 'the member has not replayed its log in time');
+  const wait = { clock: member.io.clock, timeoutMs: RECOVERY_LIMITS.replayMs, pauseMs: member.times.tickMs };
+  await waitFor(wait, (isLast) => {
+    if (member.machine.applied >= commit) return undefined;
+    member.assertServing();
+    if (isLast) throw new StoreError('TIMEOUT', 'the member has not replayed its log in time');
+    return pending();
+  });
   // The only member commits the rest of its log by itself.
   if (member.machine.members().length === 1) await member.readBarrier(member.deadline());
 }

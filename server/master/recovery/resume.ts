@@ -3,7 +3,7 @@ import { storePrefix } from '../../../config/apiserver/options.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { unmarkRemoved } from '../../../member/start/removed.ts';
 import { CALL } from '../../host/limits.ts';
-import { retry } from '../../host/wait.ts';
+import { storeRetries, waitFor } from '../../host/wait.ts';
 import { explainErrors } from '../../process/explain.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { runAudited } from '../state/audit/queue.ts';
@@ -120,10 +120,10 @@ export async function completeResume(master: Master, store: WritableStore): Prom
     'resuming; waiting for a majority of the masters. If they reject each other, stop them and repeat keelson cluster resume',
   );
   await explainErrors(
-    retry(machine.clock, attempt, {
-      timeoutMs: RECOVERY_LIMITS.quorumMs,
-      isTransient: ({ code }) => code !== 'STOPPED',
-    }),
+    waitFor(
+      { ...storeRetries(machine.clock, (code) => code !== 'STOPPED'), timeoutMs: RECOVERY_LIMITS.quorumMs },
+      attempt,
+    ),
     'cannot resume; run keelson cluster resume on the other masters and start them, or keelson cluster recover here',
   );
   await updateRecord(master, { lineage: { generation: (await readGeneration(store.kv)).generation } });

@@ -1,6 +1,6 @@
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
 import { sleep } from '../../../io/timers.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { type MasterMachine, requireRecord, storeAccess } from '../state/directory.ts';
 import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
 
@@ -13,8 +13,8 @@ const ARCHIVED_REVISION = new RegExp(`^${METRIC_PREFIX}revision (\\d+)$`, 'm');
 export async function awaitArchived(machine: MasterMachine, revision: number): Promise<string> {
   const { clock } = machine;
   const filesDueMs = clock.nowMs() + LIMITS.archiveMs;
-  const times = { timeoutMs: LIMITS.archiveMs, pauseMs: LIMITS.metricsMs / 2 };
-  if (!(await pollUntil(clock, times, async () => (await readArchivedRevision(machine)) >= revision || undefined)))
+  const wait = { clock, timeoutMs: LIMITS.archiveMs, pauseMs: LIMITS.metricsMs / 2, onTimeout: () => false };
+  if (!(await waitFor(wait, async () => (await readArchivedRevision(machine)) >= revision || pending())))
     return `warning: no master confirms that the archive has this, so a restore may undo it; the masters keep trying. To see whether the backup has reached revision ${revision}, run keelson status`;
   await sleep(clock, Math.max(0, filesDueMs - clock.nowMs()));
   return 'The archive has this.';

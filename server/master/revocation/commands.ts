@@ -5,12 +5,12 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { FileReader } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { ADMIN } from '../../../pki/store.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import {
-  awaitCluster,
   checkRollout,
   describeAwaited,
   type RolloutIo,
+  readClusterWhen,
   storeTarget,
   withRolloutIo,
 } from '../rollout/command.ts';
@@ -175,18 +175,17 @@ async function assertMastersKeepAccess({ kv, clock }: RolloutIo, revocations: re
     );
 }
 
-async function addRevocations(io: RolloutIo, added: readonly Revocation[]): Promise<number> {
+function addRevocations(io: RolloutIo, added: readonly Revocation[]): Promise<number> {
   const { kv, clock } = io;
-  const revision = await pollUntil(clock, { timeoutMs: MASTER_LIMITS.reachMs, pauseMs: 0 }, async () => {
+  return waitFor({ clock, timeoutMs: MASTER_LIMITS.reachMs, pauseMs: 0 }, async () => {
     const state = await checkRollout(io, 'revocation');
     const kept = missingFrom([], (await REVOCATIONS.read(kv)).value ?? [], clock.wallMs());
     const revocations = [...kept, ...missingFrom(kept, added, clock.wallMs())];
     if (Buffer.byteLength(JSON.stringify(revocations)) > LIMITS.revocationBytes)
       throw createFailure(`there are ${kept.length} revocations, and no space for more; run keelson certs rotate --ca`);
-    return storeTarget(kv, state, { kind: 'revocation', writes: [REVOCATIONS.put(revocations)] });
+    const revision = await storeTarget(kv, state, { kind: 'revocation', writes: [REVOCATIONS.put(revocations)] });
+    return revision ?? pending('other commands keep changing the revocations. Nothing was revoked');
   });
-  if (revision === undefined) throw createFailure('other commands keep changing the revocations. Nothing was revoked');
-  return revision;
 }
 
 async function untilEnforced(io: RolloutIo): Promise<void> {
@@ -194,7 +193,7 @@ async function untilEnforced(io: RolloutIo): Promise<void> {
   await sleep(io.clock, 1_000);
   // Later revocations must not prolong the wait.
   const { records } = await readCluster(io.kv);
-  await awaitCluster(io, {
+  await readClusterWhen(io, {
     findAwaited: (state) => describeAwaited({ ...state, records }, 'revocation'),
     explain: (awaited) =>
       `${UNCONFIRMED}: ${awaited}. A master that is down enforces it when it returns. Stop one that is cut off, and upgrade one of release 0.3.0`,

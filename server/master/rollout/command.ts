@@ -3,13 +3,11 @@
 import { createFailure } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
-import { sleep } from '../../../io/timers.ts';
 import type { RequestOp } from '../../../proto/gen/etcd.ts';
-import { createIdleTimer } from '../../host/wait.ts';
+import { pending, type Wait, waitFor } from '../../host/wait.ts';
 import { type ClusterState, readCluster } from '../state/cluster.ts';
 import type { MasterMachine } from '../state/directory.ts';
 import { readSealKey } from '../state/keys/authorities.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
 import { commit } from '../state/store.ts';
 import { memberResponds, onStore } from '../state/store-client.ts';
 import { awaitedIn, fencesOf, findConflict, OPERATION_NAMES, ROLLOUTS, type RolloutKind } from './kinds.ts';
@@ -55,7 +53,7 @@ export async function checkRollout(io: RolloutIo, kind: RolloutKind): Promise<Cl
   const state = await awaitTurn(io, kind);
   if (findObstacle === undefined) return state;
   await assertAllRespond(io, state);
-  return awaitCluster(
+  return readClusterWhen(
     { ...io, say: () => undefined, timeoutMs: ROLLOUT_LIMITS.checkMs },
     {
       findAwaited: ({ masters }) => {
@@ -74,7 +72,7 @@ export async function awaitTurn(io: RolloutIo, kind: RolloutKind): Promise<Clust
   if (findConflict(state, kind) === undefined) return state;
   // The other operation would wait for that master too.
   await assertAllRespond(io, state);
-  return awaitCluster(io, {
+  return readClusterWhen(io, {
     findAwaited: (now) => {
       const other = findConflict(now, kind);
       return other && `waiting for ${OPERATION_NAMES[other]}, which began earlier`;
@@ -118,27 +116,40 @@ export async function retryRollout<T>(attempt: () => Promise<T | undefined>, wha
   throw createFailure(what === undefined ? reason : `${what}: ${reason}`);
 }
 
-interface Wait {
-  /** Returns what the command is waiting for, or undefined when the wait is over. It may end the wait with an error. */
+interface ClusterCondition {
+  /** Returns what the command waits for ('' prints nothing), or undefined when it is over. An error ends the wait. */
   findAwaited(state: ClusterState): string | undefined | Promise<string | undefined>;
   /** Returns the message for a timeout. */
   explain(awaited: string): string;
 }
 
-/** Prints the progress of a wait, which outlasts an outage of the store. Errors: ExitError; those of `findAwaited`. */
-export async function awaitCluster(io: RolloutIo, { findAwaited, explain }: Wait): Promise<ClusterState> {
-  const { kv, clock, timeoutMs = ROLLOUT_LIMITS.commandMs } = io;
-  // Only a new line counts as progress, so a master that keeps restarting does not extend the wait.
-  const shown = new Set(['']);
-  for (const idleMsOf = createIdleTimer(clock); ; await sleep(clock, MASTER_LIMITS.retryMs)) {
-    const state = await readCluster(kv).catch(() => undefined);
-    const awaited = state && (await findAwaited(state));
-    if (state !== undefined && awaited === undefined) return state;
-    if (awaited !== undefined && !shown.has(awaited)) io.say(awaited);
-    shown.add(awaited ?? '');
-    if (idleMsOf(shown.size) >= timeoutMs)
-      throw createFailure(explain(awaited ?? 'waiting for a majority of the masters'));
-  }
+const NO_MAJORITY = new Error('waiting for a majority of the masters');
+
+/**
+ * Returns the cluster's state once it meets a condition, and prints what is awaited meanwhile. An outage of the store
+ * does not end the wait. Errors: ExitError; those of `findAwaited`.
+ */
+export function readClusterWhen(io: RolloutIo, { findAwaited, explain }: ClusterCondition): Promise<ClusterState> {
+  const shown = new Set(['', NO_MAJORITY.message]);
+  const wait: Wait = {
+    clock: io.clock,
+    timeoutMs: io.timeoutMs ?? ROLLOUT_LIMITS.commandMs,
+    isTransient: (error) => error === NO_MAJORITY,
+    // Only a new line counts as progress, so a master that keeps restarting does not extend the wait.
+    isProgress: ({ reason }) => !shown.has(reason),
+    onPending: ({ reason }) => {
+      if (!shown.has(reason)) io.say(reason);
+      shown.add(reason);
+    },
+    onTimeout: ({ reason }) => {
+      throw createFailure(explain(reason));
+    },
+  };
+  return waitFor(wait, async () => {
+    const state = await readCluster(io.kv).catch(() => Promise.reject(NO_MAJORITY));
+    const awaited = await findAwaited(state);
+    return awaited === undefined ? state : pending(awaited);
+  });
 }
 
 /** Names the masters for which a rollout waits, or returns undefined if there are none. */

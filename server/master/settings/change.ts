@@ -4,12 +4,12 @@ import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import {
-  awaitCluster,
   checkRollout,
   describeAwaited,
   type RolloutIo,
+  readClusterWhen,
   retryRollout,
   storeTarget,
 } from '../rollout/command.ts';
@@ -120,13 +120,12 @@ async function prepare(io: RolloutIo): Promise<Settled> {
 /** Reads the settings, even while they change. Errors: ExitError; StoreError. */
 export async function readSettled(io: RolloutIo): Promise<Settled> {
   // A new master reports, and the masters seal the record with a new key, a moment after they are ready.
-  const settled = await pollUntil(io.clock, { timeoutMs: ROLLOUT_LIMITS.checkMs }, async (isLast) => {
+  return waitFor({ clock: io.clock, timeoutMs: ROLLOUT_LIMITS.checkMs }, async (isLast) => {
     const state = await readCluster(io.kv);
     if (isLast && state.settings.record === undefined) throw createFailure(NOT_AGREED);
-    return isLast || state.masters.every(({ report }) => report) ? settledIn(io, state) : undefined;
+    const settled = isLast || state.masters.every(({ report }) => report) ? settledIn(io, state) : undefined;
+    return settled ?? pending('the CAs are being rotated; try again afterwards');
   });
-  if (settled !== undefined) return settled;
-  throw createFailure('the CAs are being rotated; try again afterwards');
 }
 
 function settledIn(io: RolloutIo, state: ClusterState): Settled | undefined {
@@ -226,7 +225,7 @@ async function waitUntil(io: RolloutIo, isDone: (settled: Settled) => boolean | 
     if (await isDone(settled)) return undefined;
     return settled.current.keys.isRewritten ? '' : 'rewriting the Secrets';
   };
-  await awaitCluster(io, {
+  await readClusterWhen(io, {
     findAwaited,
     explain: () => 'the change is not finished, and the masters continue with it; see keelson status',
   });

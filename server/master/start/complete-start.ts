@@ -1,6 +1,6 @@
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { retry } from '../../host/wait.ts';
+import { storeRetries, waitFor } from '../../host/wait.ts';
 import { prepareForNodes } from '../membership/node-token.ts';
 import { type PresharedToken, registerToken } from '../membership/preshared-token.ts';
 import { auditOwn } from '../state/audit/queue.ts';
@@ -72,7 +72,7 @@ async function createJoinCommand(master: Master, kv: KvClient): Promise<string> 
 
 async function registerOwnToken(master: Master, kv: KvClient, token: PresharedToken): Promise<void> {
   const sealKey = readAuthorities(master.machine)['seal.key'];
-  const outcome = await retry(master.machine.clock, () => registerToken(kv, { token, sealKey }));
+  const outcome = await waitFor(storeRetries(master.machine.clock), () => registerToken(kv, { token, sealKey }));
   if (outcome === 'added') await auditToken(master, token.id);
   if (outcome !== 'deleted') return;
   const remedy = 'replace it with one from keelson token generate';

@@ -4,7 +4,7 @@ import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { Host } from '../../host/host.ts';
 import { CALL } from '../../host/limits.ts';
 import { hostOf } from '../../host/url.ts';
-import { retry, using } from '../../host/wait.ts';
+import { storeRetries, using, waitFor } from '../../host/wait.ts';
 import type { ClusterAccess } from '../../membership/changes.ts';
 import { explainErrors } from '../../process/explain.ts';
 import { editClusterInfo } from '../state/cluster-info.ts';
@@ -94,7 +94,7 @@ export function adoptPeerUrl({ cluster, clock }: ClusterAccess, peerUrl: string)
     throw new StoreError('PEER_URL_EXISTS');
   };
   return explainErrors(
-    retry(clock, adopt, { timeoutMs: MASTER_LIMITS.joinMs }),
+    waitFor({ ...storeRetries(clock), timeoutMs: MASTER_LIMITS.joinMs }, adopt),
     `cannot move this master to ${peerUrl}`,
   );
 }

@@ -9,7 +9,7 @@ import { statusOf } from '../../../etcd-client/status.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
-import { pollUntil, using } from '../../host/wait.ts';
+import { pending, using, waitFor } from '../../host/wait.ts';
 import { PROOF, readBackupRecord } from '../backup/records.ts';
 import { awaitedIn, ROLLOUTS } from '../rollout/kinds.ts';
 import { problemsOf } from '../settings/report.ts';
@@ -123,13 +123,12 @@ export async function observeStore(
 }
 
 /** Probes the members, and again for a short time while one has not found the leader's uploads. */
-async function probeMembers(target: StoreTarget, listed: readonly Member[]): Promise<readonly MemberStatus[]> {
-  const times = { timeoutMs: STATUS_LIMITS.sharedWaitMs, pauseMs: STATUS_LIMITS.sharedRetryMs };
-  const probe = async (isLast: boolean): Promise<readonly MemberStatus[] | undefined> => {
+function probeMembers(target: StoreTarget, listed: readonly Member[]): Promise<readonly MemberStatus[]> {
+  const { sharedWaitMs: timeoutMs, sharedRetryMs: pauseMs } = STATUS_LIMITS;
+  return waitFor({ clock: target.host.clock, timeoutMs, pauseMs }, async (isLast) => {
     const members = await Promise.all(listed.map((member) => probeMember(target, member, listed)));
-    return isLast || findUnshared(members, leaderOf(members)?.backup).length === 0 ? members : undefined;
-  };
-  return (await pollUntil(target.host.clock, times, probe)) ?? [];
+    return isLast || findUnshared(members, leaderOf(members)?.backup).length === 0 ? members : pending();
+  });
 }
 
 function leaderOf(members: readonly MemberStatus[]): MemberStatus | undefined {

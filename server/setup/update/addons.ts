@@ -8,6 +8,7 @@ import { listAll } from '../../../kube-client/list.ts';
 import { isManaged } from '../../../workloads/addons/addon.ts';
 import { COMPONENTS, imageOf } from '../../../workloads/components.ts';
 import { readPodsOn } from '../../check/survey.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { adminAccess } from '../../master/state/admin-api.ts';
 import { readCopy } from '../../master/state/settings/copy.ts';
 import { textIn } from '../../master/state/settings/values.ts';
@@ -20,7 +21,7 @@ import type { Say, Situation } from '../model.ts';
 import { connect, connectAsKubelet } from '../node-api.ts';
 import { NODE } from '../places.ts';
 import { succeeds } from '../program.ts';
-import { waitFor } from '../wait.ts';
+import { printedWait } from '../wait.ts';
 import { evict, ownerKindOf } from './drain.ts';
 
 const APPS = '/apis/apps/v1/namespaces';
@@ -63,9 +64,9 @@ export async function restartForCa(caPem: string): Promise<void> {
  */
 export async function restartForAddress({ request: { name, role }, cluster }: Situation, say: Say): Promise<void> {
   const api = role === 'master' ? connect(adminAccess(MASTER)) : connectAsKubelet();
-  await waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, advice: 'see journalctl -u kubelet' }, async () => {
+  await waitFor(printedWait(say, SETUP_LIMITS.nameMs, 'see journalctl -u kubelet'), async () => {
     const { addresses = [] } = (await api.read<Node>(`/api/v1/nodes/${name}`))?.status ?? {};
-    return addresses.some(({ address }) => address === cluster.address) ? undefined : "the node's new address";
+    return addresses.some(({ address }) => address === cluster.address) ? undefined : pending("the node's new address");
   });
   const masters =
     role === 'master' ? await listAll<Node>(api.read, `/api/v1/nodes?labelSelector=${CONTROL_PLANE}`) : [];

@@ -5,7 +5,7 @@ import { VERSION } from '../../../base/version.ts';
 import type { Given } from '../../../config/flag.ts';
 import { createFailure, EXIT, UsageError } from '../../../config/usage-error.ts';
 import { nodeHost } from '../../host/node.ts';
-import { pollUntil } from '../../host/wait.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { readRecord, requireRecord } from '../../master/state/directory.ts';
 import { MASTER_REQUEST } from '../../master/state/limits.ts';
 import { apply, type Means, review, withLedger } from '../apply.ts';
@@ -114,10 +114,8 @@ async function updateKeelson(
 /** Reports whether the API is available. Errors: ExitError, unless other masters may still have to move. */
 async function awaitApi({ role, isDryRun }: UpdateRequest, { ledger, say }: Means): Promise<boolean> {
   const isMoving = ledger.record.setup?.move !== undefined;
-  const isAvailable = async (): Promise<true | undefined> =>
-    ((await responds(`https://${BALANCER}`)) &&
-      (role === 'worker' || (await isApiReady(requireRecord(MASTER).apiUrl)))) ||
-    undefined;
+  const isAvailable = async (): Promise<boolean> =>
+    (await responds(`https://${BALANCER}`)) && (role === 'worker' || (await isApiReady(requireRecord(MASTER).apiUrl)));
   if (await isAvailable()) return true;
   if (isDryRun) {
     say(`\nThe node's steps depend on the API, which is not available.${DRY_RUN}`);
@@ -125,7 +123,8 @@ async function awaitApi({ role, isDryRun }: UpdateRequest, { ledger, say }: Mean
   }
   say(`  waiting for a ready master behind the balancer at ${BALANCER}`);
   const timeoutMs = isMoving ? SETUP_LIMITS.movedApiMs : SETUP_LIMITS.apiMs;
-  if (await pollUntil(nodeHost.clock, { timeoutMs, pauseMs: SETUP_LIMITS.pollMs }, isAvailable)) return true;
+  const wait = { clock: nodeHost.clock, timeoutMs, pauseMs: SETUP_LIMITS.pollMs, onTimeout: () => false };
+  if (await waitFor(wait, async () => (await isAvailable()) || pending())) return true;
   if (!isMoving)
     throw createFailure(
       'the API is not available; see sudo keelson status on a master, or if they have moved, set --masters',

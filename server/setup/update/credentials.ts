@@ -7,6 +7,7 @@ import { createFailure } from '../../../config/usage-error.ts';
 import { createRequest } from '../../../pki/certificate.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
 import { nodeHost } from '../../host/node.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { mastersTrust } from '../../master/membership/client.ts';
 import { GREETING_PATH, type Greeting } from '../../master/membership/protocol.ts';
 import { readAuthorities } from '../../master/state/keys/authorities.ts';
@@ -20,7 +21,7 @@ import { execute } from '../program.ts';
 import { readIfAny } from '../read.ts';
 import { findTokensCluster } from '../survey.ts';
 import { rejectToken } from '../token.ts';
-import { waitFor } from '../wait.ts';
+import { printedWait } from '../wait.ts';
 import type { UpdateRequest } from './request.ts';
 
 const REQUESTS = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
@@ -91,9 +92,9 @@ async function requestCertificate(api: NodeApi, name: string, say: Say): Promise
   const created = await api.call<Created>('POST', REQUESTS, { metadata: { generateName: 'csr-' }, spec });
   let issued = '';
   const advice = 'see kubectl get csr, and resume paused controllers';
-  await waitFor({ say, timeoutMs: SETUP_LIMITS.certificateMs, advice }, async () => {
+  await waitFor(printedWait(say, SETUP_LIMITS.certificateMs, advice), async () => {
     issued = (await api.read<Created>(`${REQUESTS}/${created?.metadata.name}`))?.status?.certificate ?? '';
-    return issued === '' ? 'the certificate' : undefined;
+    return issued === '' ? pending('the certificate') : undefined;
   });
   return atob(issued) + keyPem;
 }

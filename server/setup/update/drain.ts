@@ -5,13 +5,14 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import { SETUP_CORDON_ANNOTATION } from '../../../workloads/components.ts';
 import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
-import { interruptibly } from '../../check/run.ts';
 import { readPodsOn } from '../../check/survey.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { NOT_FOUND } from '../../master/state/admin-api.ts';
 import { podName } from '../../nodes/pod-state.ts';
+import { interruptibly } from '../../process/signals.ts';
 import type { Say } from '../model.ts';
 import { messageIn, type NodeApi } from '../node-api.ts';
-import { waitFor } from '../wait.ts';
+import { printedWait } from '../wait.ts';
 
 /** Returns the kind of the controller that would replace a Pod. */
 export const ownerKindOf = ({ metadata }: Pod): string | undefined =>
@@ -54,12 +55,12 @@ async function evictAll(
   const uids = new Set(pods.filter(isMovable).map(({ metadata }) => metadata.uid));
   const advice = 'if no other node can take its Pods, --drain=false keeps them running';
   if (uids.size > 0) wait.say(`  evicting the node's Pods; ${advice}`);
-  await waitFor({ ...wait, advice }, async () => {
+  await waitFor(printedWait(wait.say, wait.timeoutMs, advice), async () => {
     if (signal.aborted) return undefined;
     const left = (await readPodsOn(api.read, name)).filter(({ metadata }) => uids.has(metadata.uid));
     const refusals = [];
     for (const pod of left) if (pod.metadata.deletionTimestamp === undefined) refusals.push(await evict(api, pod));
-    return refusals.find(Boolean) ?? (left[0] && `the Pod ${podName(left[0])} to stop`);
+    return left[0] && pending(refusals.find(Boolean) ?? `the Pod ${podName(left[0])} to stop`);
   });
 }
 

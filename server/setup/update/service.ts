@@ -1,12 +1,13 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import { versionIn } from '../../../base/semantic-version.ts';
 import { createFailure } from '../../../config/usage-error.ts';
+import { pending, waitFor } from '../../host/wait.ts';
 import { awaitNode } from '../await-node.ts';
 import { SETUP_LIMITS } from '../limits.ts';
 import type { Request, Say } from '../model.ts';
 import { connectAsKubelet } from '../node-api.ts';
 import { query } from '../program.ts';
-import { waitFor } from '../wait.ts';
+import { printedWait } from '../wait.ts';
 import { uncordon } from './drain.ts';
 
 /** Checks the updated node, and then lets it take Pods. Errors: ExitError. */
@@ -23,9 +24,9 @@ async function awaitKubelet(name: string, say: Say): Promise<void> {
   const { read } = connectAsKubelet();
   const installed = versionIn(await query('kubelet', '--version'))?.join();
   const sinceMs = Date.now();
-  await waitFor({ say, timeoutMs: SETUP_LIMITS.nameMs, advice: 'see journalctl -u kubelet' }, async () => {
+  await waitFor(printedWait(say, SETUP_LIMITS.nameMs, 'see journalctl -u kubelet'), async () => {
     const failure = await findExitCause();
-    if (failure !== undefined) return `the kubelet, which exits with ${failure}`;
+    if (failure !== undefined) return pending(`the kubelet, which exits with ${failure}`);
     const lease = await read<{ readonly spec: { readonly renewTime?: string } }>(
       `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}`,
     );
@@ -33,7 +34,7 @@ async function awaitKubelet(name: string, say: Say): Promise<void> {
     const isAlive = Date.parse(lease?.spec.renewTime ?? '') >= sinceMs;
     return isAlive && versionIn(nodeInfo?.kubeletVersion ?? '')?.join() === installed
       ? undefined
-      : "the kubelet's heartbeat";
+      : pending("the kubelet's heartbeat");
   });
 }
 

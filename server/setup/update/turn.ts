@@ -2,7 +2,8 @@
 
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { CALL } from '../../host/limits.ts';
-import { type JoinLock, tryJoinLock } from '../../master/rollout/lock.ts';
+import { pending, waitFor } from '../../host/wait.ts';
+import { tryJoinLock } from '../../master/rollout/lock.ts';
 import { adminAccess } from '../../master/state/admin-api.ts';
 import { requireRecord } from '../../master/state/directory.ts';
 import { MASTER_REQUEST } from '../../master/state/limits.ts';
@@ -11,7 +12,7 @@ import { MASTER } from '../join-commands.ts';
 import type { Say, Update } from '../model.ts';
 import { query } from '../program.ts';
 import { apiUrlsOf } from '../survey.ts';
-import { waitFor } from '../wait.ts';
+import { printedWait } from '../wait.ts';
 
 const ADVICE = 'see sudo keelson status, or accept an outage with --wait-for-masters=false';
 
@@ -19,24 +20,24 @@ const ADVICE = 'see sudo keelson status, or accept an outage with --wait-for-mas
 export async function inTurn(update: Update, say: Say, work: () => Promise<void>): Promise<void> {
   if (!(await mustWait(update))) return work();
   await onStore(MASTER, 'cannot update this master', async (kv) => {
-    let lock: JoinLock | undefined;
-    await waitFor({ say, timeoutMs: update.timeoutMs, advice: ADVICE }, async () => {
+    const lock = await waitFor(printedWait(say, update.timeoutMs, ADVICE), async () => {
       // A master that is down may need the lock to return.
       const down = await findDown(kv);
-      if (down !== undefined) return down;
+      if (down !== undefined) return pending(down);
       const taken = await tryJoinLock(kv, `the master ${requireRecord(MASTER).name}`, MASTER.clock);
-      if ('holder' in taken) return `${taken.holder}, which is joining or restarting`;
-      lock = taken;
-      return undefined;
+      return 'holder' in taken ? pending(`${taken.holder}, which is joining or restarting`) : taken;
     });
-    await work().finally(() => lock?.release());
+    await work().finally(() => lock.release());
   });
 }
 
 /** Waits until all other masters are ready. Errors: ExitError. */
 export async function awaitMasters(update: Update, say: Say): Promise<void> {
   if (!(await mustWait(update))) return;
-  await waitFor({ say, timeoutMs: update.timeoutMs, advice: ADVICE }, () => onStore(MASTER, 'the store', findDown));
+  await waitFor(printedWait(say, update.timeoutMs, ADVICE), async () => {
+    const down = await onStore(MASTER, 'the store', findDown);
+    return down && pending(down);
+  });
 }
 
 /** Reports whether the API server at a URL is ready, which includes a read through its member. */

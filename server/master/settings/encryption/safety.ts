@@ -4,7 +4,7 @@ import type { WrappedSeed } from '../../../../apiserver/store/encryption/kms-pro
 import { shellWord } from '../../../../base/shell-word.ts';
 import { programName } from '../../../../config/program-name.ts';
 import { UsageError } from '../../../../config/usage-error.ts';
-import { awaitCluster, type RolloutIo } from '../../rollout/command.ts';
+import { type RolloutIo, readClusterWhen } from '../../rollout/command.ts';
 import type { MasterState } from '../../state/cluster.ts';
 import type { MasterMachine } from '../../state/directory.ts';
 import { readKmsRecord, sampleOf } from '../../state/kms.ts';
@@ -62,7 +62,7 @@ export function confirmRejection(io: RolloutIo, provider: string, seed: WrappedS
 }
 
 const awaitMasters = (io: RolloutIo, claim: string, read: () => Promise<(master: MasterState) => boolean>) =>
-  awaitCluster(
+  readClusterWhen(
     { ...io, timeoutMs: KEY_LIMITS.confirmMs },
     {
       findAwaited: async ({ masters }) => {

@@ -2,7 +2,7 @@
 
 import type { Release } from '../../../../apiserver/scheme/releases.ts';
 import { createFailure } from '../../../../config/usage-error.ts';
-import { pollUntil } from '../../../host/wait.ts';
+import { pending, waitFor } from '../../../host/wait.ts';
 import { awaitTurn, retryRollout } from '../../rollout/command.ts';
 import { findConflict } from '../../rollout/kinds.ts';
 import { ROLLOUT_LIMITS } from '../../rollout/limits.ts';
@@ -100,7 +100,7 @@ export async function settleUpgrade(io: UpgradeIo, step: Step): Promise<readonly
   await removeLeftovers(objects, leftovers);
   await io.publish(step.to);
   // A master and the command may both get here. The new version has the same values, so no master has to try it.
-  const isMarked = await pollUntil(io.clock, { timeoutMs: ROLLOUT_LIMITS.checkMs }, async () => {
+  await waitFor({ clock: io.clock, timeoutMs: ROLLOUT_LIMITS.checkMs }, async () => {
     const {
       state,
       current: { formerRelease, isReturning: _, ...kept },
@@ -109,10 +109,9 @@ export async function settleUpgrade(io: UpgradeIo, step: Step): Promise<readonly
     return (
       formerRelease !== step.from ||
       (await storeVersions(io.kv, state, { current, sealKey: io.sealKey() })) ||
-      undefined
+      pending('the settings keep changing; see keelson status')
     );
   });
-  if (!isMarked) throw createFailure('the settings keep changing; see keelson status');
   await waitForCopies(io);
   return rest;
 }
