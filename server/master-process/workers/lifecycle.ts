@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { backoffMs } from '../../../base/backoff.ts';
 import { ROLLOUT_LIMITS } from '../../master/rollout/limits.ts';
 import type { ServerReport } from '../../master/run/runtime.ts';
 import { PROCESS_LIMITS } from '../../process/limits.ts';
@@ -148,7 +149,7 @@ export class Lifecycle {
     if (slot.replacing === 'new') this.#settle(slot, `the API server exited: ${reason}`);
     const { calmMs, firstRestartMs, longestRestartMs } = PROCESS_LIMITS;
     if (this.#nowMs - slot.spawnedMs > calmMs) slot.restarts = 0;
-    const againMs = Math.min(firstRestartMs * 2 ** slot.restarts++, longestRestartMs);
+    const againMs = backoffMs(slot.restarts++, { firstMs: firstRestartMs, longestMs: longestRestartMs });
     slot.deadlineMs = this.#nowMs + againMs;
     this.#report({ type: 'workerExited', worker: slot.index, reason, againMs });
     this.#summarize();

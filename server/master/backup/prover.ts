@@ -1,4 +1,5 @@
 import type { ArchiverStatus } from '../../../backup/write/status.ts';
+import { backoffMs } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
@@ -174,7 +175,7 @@ export class Prover {
       attempt.result = result;
       const isPassed = result.last?.ok === true;
       const failures = isPassed ? 0 : this.#pause.failures + 1;
-      const pauseMs = isPassed ? 0 : Math.min(own.intervalMs, times.retryMs * 2 ** (failures - 1));
+      const pauseMs = isPassed ? 0 : backoffMs(failures - 1, { firstMs: times.retryMs, longestMs: own.intervalMs });
       this.#pause = { ...this.#pause, failures, untilMs: clock.nowMs() + pauseMs };
       if (isPassed) logger.info({ ...result.last }, 'proved the backup');
       else logger.error({ ...(result.last ?? result) }, 'the backup is not proven');

@@ -1,3 +1,4 @@
+import { backoffMs } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
@@ -170,7 +171,7 @@ export class Reconcilers {
     if (error !== entry.streak?.error) this.#io.logger.warn({ err, reconciler: name }, 'a reconciler has failed');
     entry.failures++;
     entry.streak = { count: count + 1, sinceMs, lastMs, error };
-    entry.dueMs = lastMs + Math.min(LIMITS.tickMs * 2 ** count, maxBackoffMs);
+    entry.dueMs = lastMs + backoffMs(count, { firstMs: LIMITS.tickMs, longestMs: maxBackoffMs });
   }
 }
 

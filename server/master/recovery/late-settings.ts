@@ -1,5 +1,6 @@
 /** Applies the settings of an archive that is read only after its recovery. */
 
+import { backoffMs } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import { Settings } from '../../../config/settings.ts';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
@@ -85,7 +86,9 @@ export class LateSettings {
     if (state.settings.revision !== seen.revision) return;
     const change = { ...next, version: Math.max(nextVersion(seen), from.version + 1) };
     if (!(await storeVersions(io.kv, state, { current, change, sealKey: io.sealKey() }))) return;
-    this.#retryAtMs = machine.clock.nowMs() + FIRST_RETRY_MS * 2 ** this.#attempts++;
+    this.#retryAtMs =
+      machine.clock.nowMs() +
+      backoffMs(this.#attempts++, { firstMs: FIRST_RETRY_MS, longestMs: Number.POSITIVE_INFINITY });
     logger.warn({ settings: names }, 'applying newer settings from the archive');
   }
 }

@@ -1,21 +1,23 @@
-const FIRST_MS = 1_000;
-const LONGEST_MS = 15 * 60_000;
+import { backoffMs } from '../../../base/backoff.ts';
+
+const LIMITS = { firstMs: 1_000, longestMs: 15 * 60_000 };
 
 /** Slows down the replacement of daemon Pods that keep failing on a node, such as those that its kubelet rejects. */
 export class ReplacementBackoff {
   /** In the order of their last replacement. */
-  readonly #pauses = new Map<string, { readonly sinceMs: number; readonly pauseMs: number }>();
+  readonly #pauses = new Map<string, { readonly sinceMs: number; readonly retries: number }>();
 
   /** Returns the time until the next replacement for a key. With 0, it records one and doubles the pause. */
   take(key: string, nowMs: number): number {
     for (const [other, { sinceMs }] of this.#pauses) {
-      if (nowMs - sinceMs <= 2 * LONGEST_MS) break;
+      if (nowMs - sinceMs <= 2 * LIMITS.longestMs) break;
       this.#pauses.delete(other);
     }
     const last = this.#pauses.get(key);
-    if (last !== undefined && nowMs < last.sinceMs + last.pauseMs) return last.sinceMs + last.pauseMs - nowMs;
+    const untilMs = last === undefined ? nowMs : last.sinceMs + backoffMs(last.retries, LIMITS);
+    if (nowMs < untilMs) return untilMs - nowMs;
     this.#pauses.delete(key);
-    this.#pauses.set(key, { sinceMs: nowMs, pauseMs: last ? Math.min(2 * last.pauseMs, LONGEST_MS) : FIRST_MS });
+    this.#pauses.set(key, { sinceMs: nowMs, retries: last ? last.retries + 1 : 0 });
     return 0;
   }
 }
