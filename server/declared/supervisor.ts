@@ -87,8 +87,8 @@ export function withDeclaration(options: Pick<SupervisorOptions, 'config' | 'rea
   return { ...config, initialCluster: tryToRead(options)?.members ?? config.initialCluster };
 }
 
+/** Starts the member, runs it until the first event that ends the run, and stops it. */
 async function runOnce({ config, step }: Prepared, options: SupervisorOptions): Promise<Outcome> {
-  const { io, signal, logger } = options;
   let run: Run;
   try {
     run = await options.open({ ...config, isDeclared: true });
@@ -96,33 +96,62 @@ async function runOnce({ config, step }: Prepared, options: SupervisorOptions): 
     return afterFailedStart(error, config, options);
   }
   const { member } = run;
-  let hasRun = step === 'join';
   const declaration = (): Declaration | undefined => tryToRead(options);
+  let hasRun = step === 'join';
   let onCleared = (): void => undefined;
   const cleared = new Promise<void>((resolve) => {
     onCleared = resolve;
   });
-  const displaced = awaitRival(member, { declaration, onCleared, report: throttledLog(options, 'two clusters exist') });
-  const settled = Promise.all([
+  // These tasks end the run only by failing.
+  const tasks = [
     cleared.then(() => serve(run, options)),
     watchRestore(run, { ...options, declaration, warn: throttledLog(options, 'restore-to has no effect') }),
     run.ready.then(() => {
       hasRun = true;
-      return becomeVoter(member, logger);
+      return becomeVoter(member, options.logger);
     }),
-  ]);
-  const outcome = new Promise<Outcome>((resolve, reject) => {
-    io.clock.after(DECLARED_LIMITS.foundingMs, () => member.isFounded || resolve({ type: 'again' }));
-    void untilAborted(signal).then(() => resolve({ type: 'exit', ending: undefined }));
-    void run.ended.then((ending) => resolve(afterEnding(ending, { hasRun, isFounded: member.isFounded })));
-    settled.catch(reject);
-    displaced
-      .then((found) => found && keepDisplacement(io.disk, config.dataDir, found).then(() => resolve({ type: 'again' })))
-      .catch(reject);
-    const watch = { declaration, advise: throttledLog(options, 'the quorum is lost') };
-    awaitRecovery(member, watch).then((isAsked) => isAsked && resolve({ type: 'recover' }), reject);
+  ];
+  return firstOutcome([
+    Promise.all(tasks).then(() => undefined),
+    untilAborted(options.signal).then(() => ({ type: 'exit', ending: undefined })),
+    run.ended.then((ending) => afterEnding(ending, { hasRun, isFounded: member.isFounded })),
+    untilFoundingExpires(member),
+    untilDisplaced(member, onCleared, options),
+    untilRecoveryIsRequested(member, options),
+  ]).finally(() => run.close());
+}
+
+/** Settles with the first outcome or error. A source that resolves with undefined leaves the decision to the others. */
+function firstOutcome(sources: readonly Promise<Outcome | undefined>[]): Promise<Outcome> {
+  return new Promise((resolve, reject) => {
+    for (const source of sources) source.then((outcome) => outcome && resolve(outcome), reject);
   });
-  return outcome.finally(() => run.close());
+}
+
+/** Ends a run whose cluster is not founded in time, so that the member decides again how to start. */
+async function untilFoundingExpires(member: Member): Promise<Outcome | undefined> {
+  await sleep(member.io.clock, DECLARED_LIMITS.foundingMs);
+  return member.isFounded ? undefined : { type: 'again' };
+}
+
+/** Ends a run that must give way to another cluster, and records that. Calls `onCleared` once it may serve clients. */
+async function untilDisplaced(
+  member: Member,
+  onCleared: () => void,
+  options: SupervisorOptions,
+): Promise<Outcome | undefined> {
+  const report = throttledLog(options, 'two clusters exist');
+  const found = await awaitRival(member, { declaration: () => tryToRead(options), onCleared, report });
+  if (found === undefined) return undefined;
+  await keepDisplacement(options.io.disk, options.config.dataDir, found);
+  return { type: 'again' };
+}
+
+/** Ends a run without a quorum when `--recover-at` selects this member. */
+async function untilRecoveryIsRequested(member: Member, options: SupervisorOptions): Promise<Outcome | undefined> {
+  const advise = throttledLog(options, 'the quorum is lost');
+  const isRequested = await awaitRecovery(member, { declaration: () => tryToRead(options), advise });
+  return isRequested ? { type: 'recover' } : undefined;
 }
 
 /** Serves clients, but not before a recovery is complete and authentication is enabled, if those are asked for. */
