@@ -1,5 +1,4 @@
 import { isatty } from 'node:tty';
-import { isDeepStrictEqual } from 'node:util';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
 import { VERSION } from '../../../base/version.ts';
 import type { Given } from '../../../config/flag.ts';
@@ -10,7 +9,7 @@ import { readRecord, requireRecord } from '../../master/state/directory.ts';
 import { MASTER_REQUEST } from '../../master/state/limits.ts';
 import { apply, type Means, review, withLedger } from '../apply.ts';
 import { describeStages } from '../describe.ts';
-import { inspectMachine, nodeIpOf } from '../inspect.ts';
+import { inspectMachine } from '../inspect.ts';
 import { aptSource, dnfSource } from '../install.ts';
 import { MASTER } from '../join-commands.ts';
 import { SETUP_LIMITS } from '../limits.ts';
@@ -20,7 +19,7 @@ import { readSecret } from '../request.ts';
 import { apiUrlsOf } from '../survey.ts';
 import { restartForAddress, restartForCa } from './addons.ts';
 import { inspectCredentials, renewCredentials } from './credentials.ts';
-import { withAddresses } from './move.ts';
+import { decideMove, type Move, withAddresses } from './move.ts';
 import { readRelease, updateNode } from './node.ts';
 import { installationOf, isStaged, runStaged } from './package.ts';
 import { readPause } from './pause.ts';
@@ -31,7 +30,7 @@ import { inTurn, isApiReady } from './turn.ts';
 
 const DRY_RUN = '\nThis was a dry run, and nothing was changed.';
 
-type Updating = Situation & { readonly request: UpdateRequest };
+type Updating = Situation & { readonly request: UpdateRequest; readonly move: Move };
 
 /** Brings this machine up to date, and returns the exit code. Errors: UsageError, ExitError. */
 export async function update(given: Given, say: Say): Promise<number> {
@@ -43,27 +42,27 @@ export async function update(given: Given, say: Say): Promise<number> {
     const setup = requireSetup(means);
     const request = await readUpdate(given, setup.choices, readSecret);
     say('Checking this machine');
-    // The manual of 0.5.0 had users change the release in these files.
+    // A package source that differs only in its release is not a foreign file: users may have edited the release.
     ledger.recognize(RELEASES.flatMap((each) => [aptSource(setup.choices, each), dnfSource(setup.choices, each)]));
     const facts = await inspectMachine(ledger.record, request);
     if (!facts.isNode || (request.role === 'master' && facts.master === 'none'))
       throw new UsageError(`this machine has lost its node or ${DATA_DIRECTORY}; join it again with keelson setup`);
     const addressed = withAddresses(setup.cluster, request, facts);
     const cluster = { ...addressed, release: await readRelease().catch(() => addressed.release) };
-    const situation = { request, facts, cluster, credentials: undefined, fresh: { token: '', backupKey: '' } };
-    const isMoving = setup.move === 'files' || !isDeepStrictEqual(addressed, setup.cluster);
-    await updateKeelson(situation, { file, isMoving }, means);
-    if (!(await awaitApi(request, means)) || !(await updateCredentials(request, means))) return;
-    await finishMove(situation, means);
-    // The check would depend on machines that have yet to move.
-    if (isMoving) return say(request.isDryRun ? DRY_RUN : `\n${request.name} uses the new addresses.`);
+    const move = decideMove(setup, addressed);
+    const situation = { request, facts, cluster, move, credentials: undefined, fresh: { token: '', backupKey: '' } };
+    await updateKeelson(situation, file, means);
+    if (!(await awaitApi(situation, say)) || !(await updateCredentials(request, means))) return;
+    if (move.phase !== 'none' && !request.isDryRun) await finishMove(situation, means);
+    // The node's update ends with a check, which would depend on machines that have yet to move.
+    if (move.phase === 'files') return say(request.isDryRun ? DRY_RUN : `\n${request.name} uses the new addresses.`);
     await updateNode(situation, means);
     if (!request.isDryRun) say(`\n${request.name} is up to date, with Keelson ${VERSION}.`);
   });
   return EXIT.ok;
 }
 
-/** A line that cannot be printed must not end a step or its cleanup. */
+/** Lets the command outlive its terminal, so that a line that cannot be printed ends no step and no cleanup. */
 function tolerateLostSession(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));
@@ -85,35 +84,40 @@ function requireSetup({ ledger }: Means): Setup {
   return { ...setup, cluster: { ...setup.cluster, address: own.address, apiUrls: apiUrlsOf(own) } };
 }
 
+/** Installs the package, and writes and restarts what has changed of Keelson's own services. */
 async function updateKeelson(
   situation: Updating,
-  { file, isMoving }: { readonly file: PackageFile | undefined; readonly isMoving: boolean },
+  file: PackageFile | undefined,
   { ledger, say }: Means,
 ): Promise<void> {
-  const { request, cluster } = situation;
+  const { request, cluster, move } = situation;
   const stale = await findStale();
-  const move = isMoving ? { nodeIp: nodeIpOf(cluster) } : undefined;
   const installation = file === undefined ? [] : await installationOf(file, situation.facts);
-  const plan = planKeelson(situation, { stale, move, installation });
+  const plan = planKeelson(situation, { stale, move: move.phase === 'files' ? move : undefined, installation });
   const errors = planNode(situation, { stale, mayDrain: false }).findings.filter(({ level }) => level !== 'warning');
   review({ ...plan, findings: [...plan.findings, ...errors] }, { isDryRun: false, say });
-  const hasApi = isMoving && (await responds(`https://${BALANCER}`));
-  if (hasApi && request.role === 'worker' && !(await Promise.all(cluster.apiUrls.map(responds))).includes(true))
-    throw new UsageError('none of --masters responds, but the present masters do; move the masters first');
+  if (move.phase === 'files' && request.role === 'worker') await assertMastersHaveMoved(cluster.apiUrls);
   if (request.isDryRun) return say(describeStages(plan.stages));
   const work = async (): Promise<void> => {
-    if (isMoving) await ledger.amend({ cluster, move: 'files' });
+    if (move.phase === 'files') await ledger.amend({ cluster, move: 'files' });
     await apply(plan, { ledger, say, situation });
-    if (isMoving) await ledger.amend({ move: 'pods' });
+    if (move.phase === 'files') await ledger.amend({ move: 'pods' });
   };
-  // Masters that a move has cut off from each other must not wait for each other.
-  const needsTurn = request.role === 'master' && (!isMoving || (await isApiReady(requireRecord(MASTER).apiUrl)));
-  await (needsTurn ? inTurn(request.update, say, work) : work());
+  await ((await needsLock(situation)) ? inTurn(request.update, say, work) : work());
 }
 
-/** Reports whether the API is available. Errors: ExitError, unless other masters may still have to move. */
-async function awaitApi({ role, isDryRun }: UpdateRequest, { ledger, say }: Means): Promise<boolean> {
-  const isMoving = ledger.record.setup?.move !== undefined;
+/** Fails if a worker would give up masters that work for addresses at which none responds. Errors: UsageError. */
+async function assertMastersHaveMoved(newUrls: readonly string[]): Promise<void> {
+  if ((await responds(`https://${BALANCER}`)) && !(await Promise.all(newUrls.map(responds))).includes(true))
+    throw new UsageError('none of --masters responds, but the present masters do; move the masters first');
+}
+
+/** Reports whether the restart needs the masters' lock. Masters that a move has cut off cannot wait for each other. */
+const needsLock = async ({ request, move }: Updating): Promise<boolean> =>
+  request.role === 'master' && (move.phase !== 'files' || (await isApiReady(requireRecord(MASTER).apiUrl)));
+
+/** Waits for the API, and reports whether it is available. Errors: ExitError, unless masters may still have to move. */
+async function awaitApi({ request: { role, isDryRun }, move }: Updating, say: Say): Promise<boolean> {
   const isAvailable = async (): Promise<boolean> =>
     (await responds(`https://${BALANCER}`)) && (role === 'worker' || (await isApiReady(requireRecord(MASTER).apiUrl)));
   if (await isAvailable()) return true;
@@ -122,10 +126,10 @@ async function awaitApi({ role, isDryRun }: UpdateRequest, { ledger, say }: Mean
     return false;
   }
   say(`  waiting for a ready master behind the balancer at ${BALANCER}`);
-  const timeoutMs = isMoving ? SETUP_LIMITS.movedApiMs : SETUP_LIMITS.apiMs;
+  const timeoutMs = move.phase === 'none' ? SETUP_LIMITS.apiMs : SETUP_LIMITS.movedApiMs;
   const wait = { clock: nodeHost.clock, timeoutMs, pauseMs: SETUP_LIMITS.pollMs, onTimeout: () => false };
   if (await waitFor(wait, async () => (await isAvailable()) || pending())) return true;
-  if (!isMoving)
+  if (move.phase === 'none')
     throw createFailure(
       'the API is not available; see sudo keelson status on a master, or if they have moved, set --masters',
     );
@@ -134,14 +138,17 @@ async function awaitApi({ role, isDryRun }: UpdateRequest, { ledger, say }: Mean
   return false;
 }
 
-/** It sends no credentials, because the machine may not know the masters' CA. */
+/**
+ * Reports whether an API server responds at a URL without a server error. The request has no credentials and accepts
+ * any certificate, because this machine may not know the masters' CA.
+ */
 const responds = (url: string): Promise<boolean> =>
   nodeHost.send({ isInsecure: true }, { ...MASTER_REQUEST, url: `${url}/readyz` }).then(
     ({ status }) => status < 500,
     () => false,
   );
 
-/** Reports whether the kubelet's credentials work afterwards. */
+/** Replaces the kubelet's credentials if they are outdated, and reports whether they work afterwards. */
 async function updateCredentials(request: UpdateRequest, { ledger, say }: Means): Promise<boolean> {
   const found = await inspectCredentials(request);
   if (found.certificate === 'current' && !found.hasNewCas) return true;
@@ -157,8 +164,8 @@ async function updateCredentials(request: UpdateRequest, { ledger, say }: Means)
   return true;
 }
 
+/** Restarts the Pods that use the old address, and records the end of the move, unless the controllers are paused. */
 async function finishMove(situation: Situation, { ledger, say }: Means): Promise<void> {
-  if (ledger.record.setup?.move === undefined || situation.request.isDryRun) return;
   if (await readPause(situation.request.role))
     return say(
       'The controllers are paused, so kube-proxy and the network plugin keep the old address. Repeat this command after keelson controllers resume.',

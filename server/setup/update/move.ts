@@ -1,7 +1,24 @@
+import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../config/usage-error.ts';
 import { hostOf } from '../../host/url.ts';
-import type { ClusterView, Facts } from '../model.ts';
+import { nodeIpOf } from '../inspect.ts';
+import type { ClusterView, Facts, Setup } from '../model.ts';
 import type { UpdateRequest } from './request.ts';
+
+/** The next step in a change of this machine's address, or of the masters' addresses. */
+export type Move =
+  | { readonly phase: 'none' }
+  /** This run writes the new addresses into the machine's files. The other machines may still have the old ones. */
+  | { readonly phase: 'files'; readonly nodeIp: string }
+  /** An earlier run has written the files. Pods that use the old address still have to restart. */
+  | { readonly phase: 'pods' };
+
+/** Returns the next step from the recorded setup, and from the result of `withAddresses`. */
+export function decideMove(setup: Pick<Setup, 'cluster' | 'move'>, addressed: ClusterView): Move {
+  if (setup.move === 'files' || !isDeepStrictEqual(addressed, setup.cluster))
+    return { phase: 'files', nodeIp: nodeIpOf(addressed) };
+  return { phase: setup.move ?? 'none' };
+}
 
 /** Returns the cluster with the addresses that the flags give. It does no I/O. Errors: UsageError. */
 export function withAddresses(known: ClusterView, request: UpdateRequest, { networks }: Facts): ClusterView {

@@ -12,7 +12,8 @@ export async function findStale(): Promise<Stale> {
   const kubelet = [NODE.ca, NODE.kubeletConfig, NODE.kubeletFlags, '/etc/default/kubelet', '/etc/sysconfig/kubelet'];
   const containerd = [FILES.containerd, FILES.containerdDropIn, FILES.proxy];
   return {
-    // A master's lasting configuration is written after its first start, so only the record shows a change.
+    // Setup rewrites the master's configuration file after the first start, so that file's time would show a change
+    // that needs no restart. Setup's own record has the real changes.
     'keelson-server': await changeOf('keelson-server', 'keelson', []),
     'keelson-balance': await changeOf('keelson-balance', 'keelson', [FILES.balancer]),
     containerd: await changeOf('containerd', 'containerd', [...containerd, ...listFiles(NODE.containerdDropIns)]),
