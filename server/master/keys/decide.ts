@@ -4,7 +4,7 @@ import { IO_LIMITS } from '../../../io/limits.ts';
 import { awaitedIn, findHarmed, ROLLOUTS } from '../rollout/kinds.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
 import type { ClusterState, MasterState } from '../state/cluster.ts';
-import { TRUSTED } from '../state/keys/rotation.ts';
+import { reachedPhase } from '../state/keys/rotation.ts';
 
 /**
  * Returns the stage to which the master that runs with `digest` should switch, if any. A master that joined while the
@@ -83,8 +83,9 @@ export function decideRequest(
 }
 
 /** Reports whether no master has taken the first step, so that other keys can replace those of the rotation. */
-export const isUnused = ({ rotation: { record }, masters }: ClusterState): boolean =>
-  record?.stage === TRUSTED && !masters.some(({ keysInUse = '' }) => record.digests.includes(keysInUse));
+export const isUnused = ({ rotation, masters }: ClusterState): boolean =>
+  reachedPhase(rotation) === 'trusting' &&
+  !masters.some(({ keysInUse = '' }) => rotation.record?.digests.includes(keysInUse));
 
 /** Returns the public keys of the masters' processes. */
 export const recipientsIn = ({ masters }: ClusterState): readonly string[] =>

@@ -25,7 +25,7 @@ import {
   newRotation,
   type Rotation,
   type RotationState,
-  TRUSTED,
+  reachedPhase,
   UNPUBLISHED_CAS,
 } from '../state/keys/rotation.ts';
 import { readCertificates } from '../state/revocations.ts';
@@ -70,7 +70,7 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
   if (isFinal) assertCanFinish(run.found);
   if (options.keyType !== undefined && !createsKeys(state, run))
     say('a rotation has begun already, and keeps the type of its keys');
-  // In release 0.4.0 the command publishes the CAs, so one that was interrupted has left that undone.
+  // Asks the masters to publish the CAs again. The command of release 0.4.0 did that itself, unless it was interrupted.
   if (decideRequest(state, run) === undefined) {
     assertHasDriver(state);
     await commit(io.kv, [UNPUBLISHED_CAS.put({})]);
@@ -86,22 +86,26 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
   say('When all users and nodes have new credentials, run: keelson certs rotate --ca --finish');
 }
 
-function assertCanFinish({ phase, record }: RotationState): void {
+function assertCanFinish(rotation: RotationState): void {
+  const phase = reachedPhase(rotation);
   if (phase === 'none') throw createFailure('there is nothing to finish; first run keelson certs rotate --ca');
-  if (record.stage === TRUSTED)
+  if (phase === 'trusting')
     throw createFailure('the rotation is only at step 1 of 3; first run keelson certs rotate --ca, which continues it');
 }
 
 /** Reports whether the command will begin a rotation, at once or after one that is dropping its old keys. */
 const createsKeys = (state: ClusterState, run: Run): boolean =>
-  decideRequest(state, run) === 'begin' || run.found.record?.stage === FINISHED;
+  decideRequest(state, run) === 'begin' || isPastSigning(run.found);
+
+/** Reports whether `--finish` has been given for a rotation, so that the next command begins another. */
+const isPastSigning = (rotation: RotationState): boolean => ['dropping', 'complete'].includes(reachedPhase(rotation));
 
 const isReplaced = (now: RotationState, { found }: Run): boolean => now.record?.sealed !== found.record?.sealed;
 
 /** Reports whether a rotation at rest is what the command was run for. */
 function isDone(now: RotationState, run: Run): boolean {
   if (isReplaced(now, run)) return true;
-  return run.isFinal ? now.phase === 'complete' : run.found.record?.stage !== FINISHED;
+  return run.isFinal ? now.phase === 'complete' : !isPastSigning(run.found);
 }
 
 /** Reports whether it has stored the next target, or none is needed any more. */
@@ -138,7 +142,7 @@ async function checkNodes(machine: MasterMachine, { kv }: RolloutIo): Promise<vo
   await assertNodesRenewed(await readCertificates(kv), { caPem: readKeys(machine).authorities['ca.crt'], exists });
 }
 
-/** Masters of release 0.4.0 follow a rotation, but do not advance it. */
+/** Fails if no master can advance a rotation. Those of release 0.4.0, which report no health, only follow one. */
 function assertHasDriver({ masters }: ClusterState): void {
   if (masters.every(({ health }) => health === undefined))
     throw createFailure(`${WHAT}: restart a master with this version of Keelson first. Nothing was changed`);

@@ -2,7 +2,7 @@
 
 import { counted } from '../../../base/counted.ts';
 import { nameArchive, urlIn } from '../backup/naming.ts';
-import { parseRotation, TRUSTED } from '../state/keys/rotation.ts';
+import { parseRotation, reachedPhase } from '../state/keys/rotation.ts';
 import { REVOCATIONS } from '../state/revocations.ts';
 import { RELEASE_KEY, releaseIn } from '../state/settings/release.ts';
 import { policyOf } from '../state/settings/topics.ts';
@@ -119,7 +119,7 @@ function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan)
     if (!evidence.asked.includes(urlIn(values)))
       yield `an earlier recovery could not check the archive ${nameArchive(values)}, which may have later writes and revocations`;
   if (rotation !== undefined && parseRotation(rotation).phase !== 'complete')
-    yield `a rotation of the CAs is unfinished; continue it with keelson certs rotate --ca${rotation.stage === TRUSTED ? '' : ' --finish'}`;
+    yield `a rotation of the CAs is unfinished; continue it with keelson certs rotate --ca${reachedPhase(parseRotation(rotation)) === 'trusting' ? '' : ' --finish'}`;
   const isDetached = (name: string): boolean =>
     source.kind === 'restore' && source.flags !== undefined && name in known.newest.values && !(name in source.flags);
   if (isDetached('backup-url'))

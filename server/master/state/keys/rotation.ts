@@ -32,7 +32,9 @@ export const RECIPIENTS = new StoreRecord<string>('recipients', { isText: true }
 /** Exists while the objects that publish the CAs may be outdated. */
 export const UNPUBLISHED_CAS = new StoreRecord<object>('unpublishedCas');
 
-/** What the record of a rotation means. Only `parseRotation` interprets its flags. */
+type ActivePhase = 'trusting' | 'signing' | 'dropping';
+
+/** What the record of a rotation means. Decisions use the phase; the record's `stage` only selects a set of keys. */
 export type RotationState =
   | { readonly phase: 'none'; readonly record?: undefined }
   /** The masters begin to trust the new keys, and then advance by themselves. */
@@ -41,8 +43,8 @@ export type RotationState =
   | { readonly phase: 'signing'; readonly record: Rotation }
   /** The masters drop the old keys, and then delete the join tokens. */
   | { readonly phase: 'dropping'; readonly record: Rotation }
-  /** Only a command continues it, at its stage. */
-  | { readonly phase: 'stopped'; readonly record: Rotation; readonly reason: string }
+  /** Only a command continues it, in the phase `stoppedIn`. */
+  | { readonly phase: 'stopped'; readonly record: Rotation; readonly stoppedIn: ActivePhase; readonly reason: string }
   | { readonly phase: 'complete'; readonly record: Rotation };
 
 /** Returns the phase of a record that any release has written. */
@@ -50,14 +52,17 @@ export function parseRotation(record: Rotation | undefined): RotationState {
   if (record === undefined) return { phase: 'none' };
   const { stage, stopped, envelopes, isComplete } = record;
   if (isComplete === true) return { phase: 'complete', record };
-  if (typeof stopped === 'string') return { phase: 'stopped', record, reason: stopped };
-  if (stage === TRUSTED) return { phase: 'trusting', record };
-  if (stage === SIGNING) return { phase: 'signing', record };
-  // That version recorded no completion, so the tokens may be newer than the rotation.
-  if (stopped === undefined && envelopes === undefined)
-    return { phase: 'stopped', record, reason: 'an older version began it' };
-  return { phase: 'dropping', record };
+  const phase = stage === TRUSTED ? 'trusting' : stage === SIGNING ? 'signing' : 'dropping';
+  if (typeof stopped === 'string') return { phase: 'stopped', record, stoppedIn: phase, reason: stopped };
+  // A version without envelopes recorded no completion, so the join tokens may be newer than the rotation.
+  if (phase === 'dropping' && stopped === undefined && envelopes === undefined)
+    return { phase: 'stopped', record, stoppedIn: phase, reason: 'an older version began it' };
+  return { phase, record };
 }
+
+/** Returns the phase that a rotation has reached, even if it has stopped there. */
+export const reachedPhase = (state: RotationState): Exclude<RotationState['phase'], 'stopped'> =>
+  state.phase === 'stopped' ? state.stoppedIn : state.phase;
 
 /** Returns the step, from 1, of an unfinished rotation, or 0. */
 export const stepOf = ({ phase, record }: RotationState): number =>
