@@ -87,7 +87,7 @@ function waitForLock(joiner: Joiner): Promise<JoinLock> {
   const onPending = ({ reason }: Pending): void => say(`waiting for ${reason}, which is joining or restarting`);
   return waitFor({ clock, timeoutMs: MASTER_LIMITS.joinMs, onPending }, async (isLast) => {
     const lock = await retryStep(joiner, "cannot reach the masters' store", () =>
-      tryJoinLock(cluster, peerUrl, clock),
+      tryJoinLock(cluster, { type: 'master', peerUrl }, clock),
     ).catch((error: unknown) => adviseRejoining(joiner, error));
     if (!('holder' in lock)) return lock;
     if (isLast) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);

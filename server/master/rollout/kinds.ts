@@ -3,7 +3,7 @@
 import type { Compare } from '../../../proto/gen/etcd.ts';
 import { ADOPTION, createAdoptionError } from '../state/adoption.ts';
 import type { ClusterState, MasterState } from '../state/cluster.ts';
-import { LEARNER, LOCK } from '../state/join.ts';
+import { LEARNER, LOCK, parseHolder } from '../state/join.ts';
 import { ROTATION } from '../state/keys/rotation.ts';
 import { REVOCATIONS } from '../state/revocations.ts';
 import { openReport, SETTINGS_RECORD } from '../state/settings/record.ts';
@@ -111,11 +111,15 @@ const JOIN: Signs = {
   isUnderway: (state) => state.hasLearner || isLockedByJoiner(state),
 };
 
-/** A voter that has reported holds the lock for a step. A joining master reports only after it has released it. */
+/**
+ * Reports whether a joining master holds the lock. Such a master writes its report only after it has released the lock,
+ * so a voter that has reported holds it for a step of a rollout.
+ */
 function isLockedByJoiner({ records, masters }: ClusterState): boolean {
-  const holder = LOCK.in(records);
-  if (holder === undefined || !URL.canParse(holder)) return false;
-  return !masters.some(({ peerUrls, recipient }) => peerUrls.includes(holder) && recipient !== undefined);
+  const text = LOCK.in(records);
+  const holder = text === undefined ? undefined : parseHolder(text);
+  if (holder?.type !== 'master') return false;
+  return !masters.some(({ peerUrls, recipient }) => peerUrls.includes(holder.peerUrl) && recipient !== undefined);
 }
 
 const SIGNS: Readonly<Record<Lasting, Signs>> = { ...ROLLOUTS, join: JOIN };

@@ -5,7 +5,7 @@ import type { Clock } from '../../../io/interfaces.ts';
 import { every } from '../../../io/timers.ts';
 import type { Member, RequestOp } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
-import { LEARNER, LOCK, OVERDUE } from '../state/join.ts';
+import { formatHolder, LEARNER, LOCK, type LockHolder, OVERDUE } from '../state/join.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { commit, fetchRecords, unchangedSince } from '../state/store.ts';
 
@@ -20,19 +20,20 @@ export interface JoinLock {
 }
 
 /**
- * Takes the lock for the master at `peerUrl`, or returns the peer URL of its holder. A lock that an earlier process at
- * the same address left behind is taken over. Errors: StoreError.
+ * Takes the lock for `own`, or returns its holder as a text to print. A lock that an earlier process of the same holder
+ * left behind is taken over. Errors: StoreError.
  */
 export async function tryJoinLock(
   kv: KvClient,
-  peerUrl: string,
+  own: LockHolder,
   clock: Clock,
 ): Promise<JoinLock | { readonly holder: string }> {
-  const { value: holder = peerUrl, revision } = await LOCK.read(kv);
-  if (holder !== peerUrl) return { holder };
+  const text = formatHolder(own);
+  const { value: holder = text, revision } = await LOCK.read(kv);
+  if (holder !== text) return { holder };
   const { ID: lease } = await kv.leaseGrant({ ID: 0n, TTL: MASTER_LIMITS.lockSeconds }, CALL);
   const revoke = (): Promise<unknown> => kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
-  const taken = await commit(kv, [LOCK.put(peerUrl, '', lease)], { when: [unchangedSince(LOCK.key, revision)] });
+  const taken = await commit(kv, [LOCK.put(text, '', lease)], { when: [unchangedSince(LOCK.key, revision)] });
   if (taken === undefined) {
     await revoke();
     return { holder: 'another master' };
@@ -47,7 +48,8 @@ export async function tryJoinLock(
   return {
     announce: async () => {
       assert(isSettled, 'an announcement replaces none whose learner may exist');
-      await whileHeld([LEARNER.put(peerUrl)]);
+      assert(own.type === 'master', 'only a master is announced');
+      await whileHeld([LEARNER.put(own.peerUrl)]);
     },
     settle: async () => {
       await settle(kv, whileHeld);
@@ -79,7 +81,7 @@ async function settle(kv: KvClient, whileHeld: (writes: readonly RequestOp[]) =>
 export async function settleAbandonedJoin(kv: KvClient, ownPeerUrl: string, clock: Clock): Promise<string | undefined> {
   const [learner] = (await findLeftovers(kv)).learners;
   if (learner === undefined) return undefined;
-  const lock = await tryJoinLock(kv, ownPeerUrl, clock);
+  const lock = await tryJoinLock(kv, { type: 'master', peerUrl: ownPeerUrl }, clock);
   if ('holder' in lock) return undefined;
   await lock.settle().finally(lock.release);
   return learner.peerURLs[0];

@@ -33,7 +33,7 @@ export async function whileLocked<T>(
   { kv, peerUrl, clock }: Participant,
   work: (state: ClusterState) => Promise<T>,
 ): Promise<T | undefined> {
-  const lock = await tryJoinLock(kv, peerUrl, clock);
+  const lock = await tryJoinLock(kv, { type: 'master', peerUrl }, clock);
   if ('holder' in lock) return undefined;
   try {
     const state = await readCluster(kv);

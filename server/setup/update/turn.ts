@@ -24,7 +24,7 @@ export async function inTurn(update: Update, say: Say, work: () => Promise<void>
       // A master that is down may need the lock to return.
       const down = await findDown(kv);
       if (down !== undefined) return pending(down);
-      const taken = await tryJoinLock(kv, `the master ${requireRecord(MASTER).name}`, MASTER.clock);
+      const taken = await tryJoinLock(kv, { type: 'update', name: requireRecord(MASTER).name }, MASTER.clock);
       return 'holder' in taken ? pending(`${taken.holder}, which is joining or restarting`) : taken;
     });
     await work().finally(() => lock.release());
@@ -47,7 +47,10 @@ export const isApiReady = (url: string): Promise<boolean> =>
     () => false,
   );
 
-/** The restart of a master that is down costs nothing, and may be its cure. */
+/**
+ * Reports whether this master's restart must wait for the other masters. It need not if this master is down already:
+ * the restart then cannot reduce the quorum, and may repair it.
+ */
 const mustWait = async ({ awaitsMasters }: Update): Promise<boolean> =>
   awaitsMasters &&
   ((await query('systemctl', 'is-active', 'keelson-server')).trim() === 'active' ||
