@@ -87,7 +87,7 @@ export const CLOCK_LIMITS = {
   silenceMs: 90_000,
   /** A cluster that has uploaded nothing for this long has stopped, even if the clocks differ. */
   overMs: 600_000,
-  /** How long the archive is watched for a cluster that writes all the time, and the pause between two looks. */
+  /** How long the archive is watched for a cluster that writes all the time, and the pause between two listings. */
   watchMs: 2000,
   lookMs: 250,
   /** The heartbeat of masters, for which their restore has to wait. */

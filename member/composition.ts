@@ -177,11 +177,12 @@ export function makeRemovalReports({ member, events, keeper }: MemberContext): R
   return new RemovalReports(member, {
     keeper,
     onRemoved: () => events.onRemoved(),
-    onSeceded: (peer) => events.report({ type: 'peerSeceded', peer, reason: SECEDED }),
+    onSplitOff: (peer) => events.report({ type: 'peerSeceded', peer, reason: SPLIT_OFF }),
   });
 }
 
-const SECEDED = 'it has forced a new cluster, and this one continues without it; stop it, and remove it from this one';
+const SPLIT_OFF =
+  'it has forced a new cluster, and this one continues without it; stop it, and remove it from this one';
 
 /** Handles a call from another member. A StoreError is returned to the caller. */
 function answer(context: MemberContext, from: MemberId, call: PeerQuestion): PeerResult | Promise<PeerResult> {
@@ -191,9 +192,9 @@ function answer(context: MemberContext, from: MemberId, call: PeerQuestion): Pee
       term: context.raft.term,
       append: (proposal) => (mustWait(context, proposal) ? undefined : context.driver.append(proposal, from)),
     });
-  if (call.case === 'standing') {
-    if (call.standing.caller !== undefined) context.keeper.noteCaller(call.standing.caller);
-    return { case: 'standing', standing: context.keeper.standing };
+  if (call.case === 'peerStatus') {
+    if (call.peerStatus.caller !== undefined) context.keeper.noteCaller(call.peerStatus.caller);
+    return { case: 'peerStatus', peerStatus: context.keeper.status };
   }
   if (call.case !== 'founding') return answerPeer(member, call);
   return answerFounding(member, context.founding, { from, its: call.founding }).then((founding) => ({

@@ -16,7 +16,7 @@ export async function moveLeader(context: MemberComponents, to: MemberId, deadli
   while (member.leader !== to) {
     if (clock.nowMs() >= deadline.atMs)
       throw new StoreError('UNKNOWN', 'etcdserver: request timed out, leader transfer took too long');
-    await pause(clock, MEMBER_LIMITS.transferLookMs);
+    await pause(clock, MEMBER_LIMITS.transferCheckMs);
   }
 }
 
@@ -31,7 +31,7 @@ export async function handOver(context: MemberComponents): Promise<void> {
   const isOver = (): boolean => clock.nowMs() >= untilMs;
   for (let successor = successorOf(context); successor !== undefined && !isOver(); successor = successorOf(context)) {
     transfer(context, successor);
-    do await pause(clock, MEMBER_LIMITS.transferLookMs);
+    do await pause(clock, MEMBER_LIMITS.transferCheckMs);
     while ((member.isLeader || member.leader === NO_MEMBER) && isConnected(context, successor) && !isOver());
   }
 }

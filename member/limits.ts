@@ -23,7 +23,7 @@ export const MEMBER_LIMITS = {
   lineageIds: 64,
   /** Clusters that began less than this apart are ordered by their IDs, because ages are inexact on arrival. */
   sameTimeMs: 1000,
-  /** Maximum number of callers' standings that a declared member keeps between two rounds. The oldest go. */
+  /** Maximum number of callers' statuses that a declared member keeps between two rounds. The oldest go. */
   rememberedCallers: 16,
   /** An unanswered ReadIndex round is retried after this time. Source: etcd readIndexRetryTime. */
   readRetryMs: 500,
@@ -261,7 +261,7 @@ export const MEMBER_LIMITS = {
   /** How long a clean stop waits for another member to take over, in election timeouts. */
   transferElectionTimeouts: 2,
   /** The polling interval during a leadership transfer. */
-  transferLookMs: 5,
+  transferCheckMs: 5,
 } as const;
 
 /** How a member compares itself with its peers (`background/fitness.ts`). */

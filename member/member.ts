@@ -158,8 +158,8 @@ export class Member implements LocalMember {
   }
 
   /** The members that have forced a new cluster. */
-  get secededPeers(): readonly MemberId[] {
-    return this.#context.removalReports.seceded;
+  get splitOffPeers(): readonly MemberId[] {
+    return this.#context.removalReports.splitOff;
   }
 
   /** What the cluster descends from, and since when it has had a quorum. */

@@ -11,7 +11,7 @@ import { resultOf } from './peers/peers.ts';
 
 type Propose = Extract<PeerQuestion, { case: 'propose' | 'proposeAll' }>;
 /** The calls that a member answers from its applied state or as the leader. */
-type Other = Exclude<PeerQuestion, { case: 'propose' | 'proposeAll' | 'founding' | 'standing' }>;
+type Other = Exclude<PeerQuestion, { case: 'propose' | 'proposeAll' | 'founding' | 'peerStatus' }>;
 
 /**
  * Appends another member's proposals on the leader, consecutively and in one turn. Stops at the first that is dropped.

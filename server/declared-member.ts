@@ -7,7 +7,7 @@ import { serveWhileWaiting } from '../rpc/waiting-server.ts';
 import { openArchive } from './archive/open.ts';
 import { type Run, superviseMember, withDeclaration } from './declared/supervisor.ts';
 import type { OpenMember } from './member/open.ts';
-import { type MemberSurroundings, openWithMetrics, prepareMember, serveMember } from './member/run.ts';
+import { type MemberEnvironment, openWithMetrics, prepareMember, serveMember } from './member/run.ts';
 import { endingOf } from './process/ending.ts';
 import type { Logger } from './process/log.ts';
 
@@ -24,8 +24,8 @@ export async function runDeclaredMember(
   // The member archives to the place with which its cluster began.
   let { backup } = options;
   const config = withDeclaration({ config: options.config, readDeclaration: declared.read });
-  const surroundings = await prepareMember({ ...options, config }, logger, io);
-  const probes = new Probes(options, surroundings);
+  const environment = await prepareMember({ ...options, config }, logger, io);
+  const probes = new Probes(options, environment);
   await probes.start();
   let onReady = (): void => undefined;
   const ready = new Promise<void>((resolve) => {
@@ -33,13 +33,13 @@ export async function runDeclaredMember(
   });
   const open = async (chosen: MemberConfig): Promise<Run> => {
     const own = { ...options, config: chosen, backup };
-    const opened = await openWithMetrics(own, surroundings);
+    const opened = await openWithMetrics(own, environment);
     let serving: Promise<Pick<OpenMember, 'close'>> = Promise.resolve(opened);
     return {
       ...opened,
       serve: async () => {
         probes.stop();
-        serving = serveMember(own, surroundings, opened);
+        serving = serveMember(own, environment, opened);
         await serving;
         void opened.ready.then(onReady);
       },
@@ -57,7 +57,7 @@ export async function runDeclaredMember(
       if (declared.readBackup !== undefined) backup = declared.readBackup();
       return backup;
     },
-    io: surroundings.io,
+    io: environment.io,
     host: { openArchive },
     logger,
     signal: stopping,
@@ -86,10 +86,10 @@ export async function runDeclaredMember(
 class Probes {
   reason = 'the member is starting';
   readonly #urls: readonly string[];
-  readonly #tls: MemberSurroundings['clientTls'];
+  readonly #tls: MemberEnvironment['clientTls'];
   #stop: (() => void) | undefined;
 
-  constructor(options: MemberOptions, { clientTls }: MemberSurroundings) {
+  constructor(options: MemberOptions, { clientTls }: MemberEnvironment) {
     const { listenMetricsUrls, listenHttpUrls, listenClientUrls } = options;
     this.#urls = [listenMetricsUrls, listenHttpUrls].find((urls) => urls.length > 0) ?? listenClientUrls;
     this.#tls = clientTls;

@@ -56,7 +56,7 @@ const listed = (list: readonly unknown[] | undefined): number => (list ?? []).le
 function followPolicy({ spec }: Service, old: Service | undefined): readonly FieldError[] {
   const errors: FieldError[] = [];
   const isSingle = spec.ipFamilyPolicy === 'SingleStack';
-  const say = (why: string): unknown => errors.push(fieldInvalid(POLICY, spec.ipFamilyPolicy, why));
+  const report = (why: string): unknown => errors.push(fieldInvalid(POLICY, spec.ipFamilyPolicy, why));
   if (old !== undefined && isSingle) {
     // Fields that the client did not change follow the policy.
     if (sameList(spec.clusterIPs, old.spec.clusterIPs)) shorten(spec, 'clusterIPs');
@@ -64,13 +64,13 @@ function followPolicy({ spec }: Service, old: Service | undefined): readonly Fie
   } else if (old !== undefined) {
     const isReduced = (part: 'clusterIPs' | 'ipFamilies'): boolean =>
       listed(spec[part]) > 0 && listed(spec[part]) < listed(old.spec[part]);
-    if (isReduced('clusterIPs')) say("must be 'SingleStack' to release the secondary cluster IP");
-    if (isReduced('ipFamilies')) say("must be 'SingleStack' to release the secondary IP family");
+    if (isReduced('clusterIPs')) report("must be 'SingleStack' to release the secondary cluster IP");
+    if (isReduced('ipFamilies')) report("must be 'SingleStack' to release the secondary IP family");
   }
   if (!isSingle) return errors;
   const wanted = "must be 'RequireDualStack' or 'PreferDualStack' when multiple";
-  if (listed(spec.clusterIPs) === 2) say(`${wanted} cluster IPs are specified`);
-  if (listed(spec.ipFamilies) === 2) say(`${wanted} IP families are specified`);
+  if (listed(spec.clusterIPs) === 2) report(`${wanted} cluster IPs are specified`);
+  if (listed(spec.ipFamilies) === 2) report(`${wanted} IP families are specified`);
   return errors;
 }
 

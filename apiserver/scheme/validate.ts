@@ -151,7 +151,8 @@ function propertyOf({ properties, additionalProperties }: Schema, name: string):
 
 function checkComposed(place: Place, schema: Schema, findings: Findings): void {
   const { allOf, anyOf, oneOf, not } = schema;
-  const say = (text: string): void => findings.add(fieldInvalid(NO_FIELD, '', `${JSON.stringify(place.path)} ${text}`));
+  const report = (text: string): void =>
+    findings.add(fieldInvalid(NO_FIELD, '', `${JSON.stringify(place.path)} ${text}`));
   const outcome = (one: Schema): Findings => {
     const found = new Findings(findings.wording);
     validatePlace({ ...place, schema: one }, found);
@@ -161,24 +162,24 @@ function checkComposed(place: Place, schema: Schema, findings: Findings): void {
   if (anyOf !== undefined && anyOf.length > 0) {
     const outcomes = anyOf.map(outcome);
     const first = outcomes.find(isValid);
-    if (first === undefined) say('must validate at least one schema (anyOf)');
+    if (first === undefined) report('must validate at least one schema (anyOf)');
     findings.merge(first ?? nearest(outcomes));
   }
   if (oneOf !== undefined && oneOf.length > 0) {
     const outcomes = oneOf.map(outcome);
     const valid = outcomes.filter(isValid);
-    if (valid.length === 0) say('must validate one and only one schema (oneOf). Found none valid');
+    if (valid.length === 0) report('must validate one and only one schema (oneOf). Found none valid');
     else if (valid.length > 1)
-      say(`must validate one and only one schema (oneOf). Found ${valid.length} valid alternatives`);
+      report(`must validate one and only one schema (oneOf). Found ${valid.length} valid alternatives`);
     if (valid.length < 2) findings.merge(valid[0] ?? nearest(outcomes));
   }
   if (allOf !== undefined && allOf.length > 0) {
     const outcomes = allOf.map(outcome);
     for (const found of outcomes) findings.merge(found);
     const valid = outcomes.filter(isValid).length;
-    if (valid < allOf.length) say(`must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`);
+    if (valid < allOf.length) report(`must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`);
   }
-  if (not !== undefined && isValid(outcome(not))) say('must not validate the schema (not)');
+  if (not !== undefined && isValid(outcome(not))) report('must not validate the schema (not)');
 }
 
 /** The alternative with the most passed checks, when all have failed; of equal ones the first. */

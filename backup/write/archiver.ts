@@ -317,7 +317,7 @@ export class Archiver {
     this.#requests.reject(notLeader());
     const { followerMs, segmentMs } = this.#limits;
     const known = this.#position;
-    // A look before the leader's upload would find no news, and list the archive.
+    // A probe before the leader's upload would find no news, and list the archive.
     const urgentMs = this.#backlog.sinceMs(known?.index ?? 0) ?? Number.POSITIVE_INFINITY;
     const expectsUpload = this.#clock.nowMs() - urgentMs >= 2 * segmentMs;
     const isCurrent = known?.isWhole === true && known.index >= this.#tail.start.index && !expectsUpload;

@@ -3,17 +3,17 @@ import type { ArchiverLimits } from '../limits.ts';
 import type { Position } from './position.ts';
 
 /** The newest upload of a leader that a follower has found. */
-interface Sighting {
+interface ObservedUpload {
   /** Differs for each upload. */
   readonly key: string;
   readonly index: number;
   readonly term: number;
   readonly atMs: number;
-  /** Whether it appeared between two looks. Otherwise it may be part of a copy. */
+  /** Whether it appeared between two probes. Otherwise it may be part of a copy. */
   readonly isNew: boolean;
 }
 
-/** While a follower sees no upload, its pause between two looks is this share of the time that it has waited. */
+/** While a follower sees no upload, its pause between two probes is this share of the time that it has waited. */
 const BACKOFF = 1 / 4;
 
 /**
@@ -23,7 +23,7 @@ const BACKOFF = 1 / 4;
 export class Witness {
   readonly #member: Member;
   readonly #limits: ArchiverLimits;
-  #sighting: Sighting | undefined;
+  #observed: ObservedUpload | undefined;
   #lookedAtMs: number | undefined;
   #waiting: { readonly term: number; readonly sinceMs: number } | undefined;
 
@@ -34,11 +34,11 @@ export class Witness {
 
   /** Whether the uploads of the current leader arrive in this member's archive. */
   get seesLeader(): boolean {
-    const [member, sighting] = [this.#member, this.#sighting];
+    const [member, observed] = [this.#member, this.#observed];
     const { heartbeatMs, followerMs } = this.#limits;
-    if (sighting === undefined || sighting.term !== member.header().raftTerm) return false;
-    const isRecent = this.#sinceMs(sighting.atMs) <= heartbeatMs + 2 * followerMs;
-    return isRecent && (sighting.isNew || sighting.index >= member.machine.applied);
+    if (observed === undefined || observed.term !== member.header().raftTerm) return false;
+    const isRecent = this.#sinceMs(observed.atMs) <= heartbeatMs + 2 * followerMs;
+    return isRecent && (observed.isNew || observed.index >= member.machine.applied);
   }
 
   /** Reports whether the archive must be checked again. Call it at every tick. */
@@ -47,24 +47,24 @@ export class Witness {
     const pauseMs = this.#sinceMs(this.#lookedAtMs);
     if (this.seesLeader) {
       this.#waiting = undefined;
-      return pauseMs >= followerMs && this.#sinceMs(this.#sighting?.atMs) >= heartbeatMs + followerMs;
+      return pauseMs >= followerMs && this.#sinceMs(this.#observed?.atMs) >= heartbeatMs + followerMs;
     }
     const term = this.#member.header().raftTerm;
     if (this.#waiting?.term !== term) this.#waiting = { term, sinceMs: this.#member.io.clock.nowMs() };
     return pauseMs >= Math.min(followerMs, BACKOFF * this.#sinceMs(this.#waiting.sinceMs));
   }
 
-  /** Records the result of a look: undefined if the archive has nothing of this member's history. */
+  /** Records the result of a probe: undefined if the archive has nothing of this member's history. */
   observe(position: Position | undefined): void {
     const isNew = this.#lookedAtMs !== undefined;
     const atMs = this.#member.io.clock.nowMs();
     this.#lookedAtMs = atMs;
-    if (position?.head === undefined) this.#sighting = undefined;
+    if (position?.head === undefined) this.#observed = undefined;
     else if (position.head.byFollower !== true) {
       const { index, term, timeMs } = position.head;
       // After a clock was set back, a new heartbeat is not the head.
       const key = `${index} ${timeMs} ${position.segmentCount}`;
-      if (key !== this.#sighting?.key) this.#sighting = { key, index, term, atMs, isNew };
+      if (key !== this.#observed?.key) this.#observed = { key, index, term, atMs, isNew };
     }
   }
 

@@ -93,7 +93,7 @@ class Replay {
     switch (step.type) {
       case 'list':
         if (step.revision < this.#revision)
-          this.#say(`was listed ${step.revision} after it had come to ${this.#revision}`);
+          this.#report(`was listed ${step.revision} after it had come to ${this.#revision}`);
         this.objects = new Map(step.objects.map((object) => [object.name, object]));
         this.#revision = step.revision;
         this.spans.push({ informer: this.#name, from: step.revision, through: step.revision, received: new Set() });
@@ -103,7 +103,7 @@ class Replay {
         return;
       case 'bookmark':
         if (step.revision < this.#revision)
-          this.#say(`got a bookmark for ${step.revision} after it had come to ${this.#revision}`);
+          this.#report(`got a bookmark for ${step.revision} after it had come to ${this.#revision}`);
         this.#comeTo(step.revision);
     }
   }
@@ -111,18 +111,18 @@ class Replay {
   #event(kind: 'ADDED' | 'MODIFIED' | 'DELETED', object: HeldObject): void {
     const { name, resourceVersion, replaces } = object;
     const received = `received ${kind} ${name} at ${resourceVersion}`;
-    if (resourceVersion <= this.#revision) this.#say(`${received} after it had come to ${this.#revision}`);
+    if (resourceVersion <= this.#revision) this.#report(`${received} after it had come to ${this.#revision}`);
     const held = this.objects.get(name);
-    if (kind === 'ADDED' && held !== undefined) this.#say(`${received}, and held it of ${held.resourceVersion}`);
-    if (kind !== 'ADDED' && held === undefined) this.#say(`${received}, and did not hold it`);
+    if (kind === 'ADDED' && held !== undefined) this.#report(`${received}, and held it of ${held.resourceVersion}`);
+    if (kind !== 'ADDED' && held === undefined) this.#report(`${received}, and did not hold it`);
     if (kind === 'MODIFIED' && held !== undefined) {
       if (held.uid !== object.uid)
-        this.#say(`${received}, which is another object than the one of ${held.resourceVersion}`);
+        this.#report(`${received}, which is another object than the one of ${held.resourceVersion}`);
       else if (replaces !== undefined && replaces !== held.resourceVersion)
-        this.#say(`${received}, which replaced ${replaces}, and held ${held.resourceVersion}`);
+        this.#report(`${received}, which replaced ${replaces}, and held ${held.resourceVersion}`);
     }
     if (kind === 'DELETED' && held !== undefined && (held.uid !== object.uid || held.value !== object.value))
-      this.#say(`${received} as ${object.value}, and held ${held.value}`);
+      this.#report(`${received} as ${object.value}, and held ${held.value}`);
     this.#agree(kind, object);
     if (kind === 'DELETED') this.objects.delete(name);
     else this.objects.set(name, object);
@@ -136,7 +136,9 @@ class Replay {
     const known = this.#changes.get(object.resourceVersion);
     if (known === undefined) this.#changes.set(object.resourceVersion, change);
     else if (textOf(known) !== textOf(change))
-      this.#say(`received ${textOf(change)} at ${object.resourceVersion}, where another one received ${textOf(known)}`);
+      this.#report(
+        `received ${textOf(change)} at ${object.resourceVersion}, where another one received ${textOf(known)}`,
+      );
   }
 
   #comeTo(revision: number): void {
@@ -145,7 +147,7 @@ class Replay {
     if (span !== undefined) span.through = Math.max(span.through, revision);
   }
 
-  #say(what: string): void {
+  #report(what: string): void {
     this.violations.push(`informer ${this.#name} ${what}`);
   }
 }

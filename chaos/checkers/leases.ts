@@ -60,7 +60,7 @@ export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds)
 }
 
 /** A member's answer about a lease: its state at a revision that was current between request and response. */
-export interface LeaseLook {
+export interface LeaseProbe {
   readonly client: number;
   readonly id: bigint;
   readonly fromRevision: number;
@@ -78,7 +78,7 @@ export interface LeaseLook {
  */
 export function checkLeaseKeys(
   log: RevisionLog,
-  looks: readonly LeaseLook[],
+  looks: readonly LeaseProbe[],
   options: { readonly isOurs: (key: string) => boolean; readonly extendMs: number },
 ): Violations {
   const violations: string[] = [];

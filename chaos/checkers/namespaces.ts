@@ -1,7 +1,7 @@
 import type { Violations } from './operation.ts';
 
 /** A namespace as it was found after the faults had ended and the controllers had had time for their work. */
-export interface NamespaceLook {
+export interface NamespaceProbe {
   readonly name: string;
   /**
    * `kept`: its creation was acknowledged, and it was not deleted; `deleted`: its deletion was acknowledged; `unknown`:
@@ -20,7 +20,7 @@ export const DEFAULT_OBJECTS = ['configmaps/kube-root-ca.crt', 'serviceaccounts/
  * Checks that a deleted namespace disappears with all its objects, including those that were created during the
  * deletion; a namespace that is gone leaves no object behind; and a namespace that stays has its default objects.
  */
-export function checkNamespaces(looks: readonly NamespaceLook[]): Violations {
+export function checkNamespaces(looks: readonly NamespaceProbe[]): Violations {
   return looks.flatMap(({ name, fate, isThere, objects }) => {
     const violations: string[] = [];
     if (fate === 'kept' && !isThere) violations.push(`namespace ${name} was acknowledged and is not there`);

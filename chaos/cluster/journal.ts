@@ -34,11 +34,11 @@ export class Journal {
   note(kind: JournalLine['kind'], text: string, member?: string): void {
     const line = { atMs: performance.now(), kind, member, text };
     this.lines.push(line);
-    this.say(text, line.atMs);
+    this.print(text, line.atMs);
   }
 
   /** Prints without keeping. */
-  say(text: string, atMs = performance.now()): void {
+  print(text: string, atMs = performance.now()): void {
     this.#print(`${((atMs - this.startMs) / 1000).toFixed(1).padStart(7)}  ${text}`);
   }
 }

@@ -29,8 +29,8 @@ export const CLUSTER_LIMITS = {
   /** A gap that begins at most this long before a fault is attributed to that fault. */
   probeNoiseMs: 250,
   /** The interval at which every member's status is polled, and the timeout of a poll. */
-  lookMs: 500,
-  lookTimeoutMs: 400,
+  statusPollMs: 500,
+  statusTimeoutMs: 400,
   /** How often progress is printed. */
   progressMs: 5_000,
   /** How long clients continue after healing, so that they observe a healthy cluster. */
@@ -52,4 +52,4 @@ export const CLUSTER_LIMITS = {
   searchSteps: 50_000_000,
 } as const;
 
-assert(CLUSTER_LIMITS.lookTimeoutMs < CLUSTER_LIMITS.lookMs, 'one look ends before the next');
+assert(CLUSTER_LIMITS.statusTimeoutMs < CLUSTER_LIMITS.statusPollMs, 'one look ends before the next');

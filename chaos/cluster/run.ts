@@ -77,9 +77,9 @@ export async function runChaos(options: RunOptions): Promise<RunReport> {
     cluster.start();
     apiServers?.start();
     await cluster.untilReady();
-    journal.say(`${options.members} members are up: ${cluster.clientUrls.join(' ')}`);
+    journal.print(`${options.members} members are up: ${cluster.clientUrls.join(' ')}`);
     await apiServers?.untilReady();
-    if (apiServers !== undefined) journal.say(`API servers are up: ${apiServers.urls.join(' ')}`);
+    if (apiServers !== undefined) journal.print(`API servers are up: ${apiServers.urls.join(' ')}`);
     return await runOn({ cluster, apiServers, journal, findings }, options);
   } finally {
     await apiServers?.stop();

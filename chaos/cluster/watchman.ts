@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterWorkload, WorkloadCount } from '../kubernetes/workload.ts';
 import type { Schedule } from './faults/schedule.ts';
-import { type ChaosCluster, leaderAmong, type MemberLook } from './harness/cluster.ts';
+import { type ChaosCluster, leaderAmong, type PolledMember } from './harness/cluster.ts';
 import type { Journal, Sample } from './journal.ts';
 import { CLUSTER_LIMITS } from './limits.ts';
 
@@ -26,7 +26,7 @@ export class Watchman {
     let lastPrinted = { atMs: performance.now(), operations: 0 };
     while (!until.aborted) {
       const fromMs = performance.now();
-      const looks = await cluster.look();
+      const looks = await cluster.polled();
       this.#noteLeader(looks);
       const sample = this.#sampleOf(looks);
       journal.samples.push(sample);
@@ -37,18 +37,18 @@ export class Watchman {
         );
         lastPrinted = sample;
       }
-      await sleep(Math.max(0, fromMs + CLUSTER_LIMITS.lookMs - performance.now()));
+      await sleep(Math.max(0, fromMs + CLUSTER_LIMITS.statusPollMs - performance.now()));
     }
   }
 
-  #noteLeader(looks: readonly MemberLook[]): void {
+  #noteLeader(looks: readonly PolledMember[]): void {
     const leader = leaderAmong(looks)?.name;
     if (leader === undefined || leader === this.#leader) return;
     this.#leader = leader;
     this.#options.journal.note('leader', `${leader} leads`, leader);
   }
 
-  #sampleOf(looks: readonly MemberLook[]): Sample {
+  #sampleOf(looks: readonly PolledMember[]): Sample {
     const leader = leaderAmong(looks);
     return {
       atMs: performance.now(),
@@ -68,7 +68,7 @@ export class Watchman {
     const states = members.map(({ name, state }) => `${name} ${state}`).join(', ');
     const last = schedule.done.at(-1);
     const fault = last === undefined ? 'nothing yet' : `${last.text} ${((atMs - last.atMs) / 1000).toFixed(1)} s ago`;
-    journal.say(
+    journal.print(
       `  ${Math.round(perSecond)} calls/s, ${operations} calls, ${acknowledged} answered, ${unknown} unknown; ${states}; last: ${fault}`,
     );
   }

@@ -1,5 +1,5 @@
 import { Prng } from '../../base/prng.ts';
-import { checkNamespaces, type NamespaceLook } from '../checkers/namespaces.ts';
+import { checkNamespaces, type NamespaceProbe } from '../checkers/namespaces.ts';
 import type { Violations } from '../checkers/operation.ts';
 import { CONFIG_MAPS, KubeClient, type KubeResource, NAMESPACES, type Outcome } from './client.ts';
 import { KUBE_LIMITS } from './limits.ts';
@@ -25,7 +25,7 @@ const FILL_MS = 400;
 export class NamespacesWorkload implements ClusterWorkload {
   readonly name = 'namespaces';
   readonly #options: Required<NamespacesOptions>;
-  readonly #fates = new Map<string, NamespaceLook['fate']>();
+  readonly #fates = new Map<string, NamespaceProbe['fate']>();
   readonly #refusals: string[] = [];
   #attempted = 0;
   #acknowledged = 0;
@@ -48,8 +48,8 @@ export class NamespacesWorkload implements ClusterWorkload {
     const deadlineMs = api.time.nowMs() + KUBE_LIMITS.healMs;
     let violations: Violations = [];
     do {
-      const looks: NamespaceLook[] = [];
-      for (const [name, fate] of this.#fates) looks.push(await look(api, name, fate));
+      const looks: NamespaceProbe[] = [];
+      for (const [name, fate] of this.#fates) looks.push(await probe(api, name, fate));
       violations = checkNamespaces(looks);
       if (violations.length === 0) break;
       await api.time.sleep(KUBE_LIMITS.informerPauseMs);
@@ -130,7 +130,7 @@ export class NamespacesWorkload implements ClusterWorkload {
 }
 
 /** A namespace that cannot be read counts as existing and empty: it is read again. */
-async function look(api: KubeClient, name: string, fate: NamespaceLook['fate']): Promise<NamespaceLook> {
+async function probe(api: KubeClient, name: string, fate: NamespaceProbe['fate']): Promise<NamespaceProbe> {
   const found = await api.get({ resource: NAMESPACES, namespace: '', name });
   const isThere = found.type !== 'refused' || found.status.code !== 404;
   const objects: string[] = [];

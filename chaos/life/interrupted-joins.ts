@@ -13,7 +13,7 @@ interface Scene {
   readonly controls: Controls;
   readonly master: Box;
   readonly joiner: Box;
-  /** A second blank machine. */
+  /** A second empty machine. */
   readonly spare: Box;
 }
 
@@ -49,7 +49,7 @@ export const interruptedJoins: Script = async (life) => {
   const [master] = life.masters;
   const [joiner, spare] = boxes.filter((box) => !life.wanted.has(box));
   assert(controls !== undefined && master !== undefined, 'a simulated cluster is founded');
-  assert(joiner !== undefined && spare !== undefined, 'a lab has two blank machines');
+  assert(joiner !== undefined && spare !== undefined, 'a lab has two empty machines');
   const scene = { life, controls, master, joiner, spare };
   for (const { name, method, fault, play } of JOIN_INTERRUPTIONS) {
     life.lab.note(`== ${name}`);

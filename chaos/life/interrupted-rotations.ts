@@ -38,7 +38,7 @@ export const powerCutsInRotation: Script = async (life) => {
 export const joinsInRotation: Script = async (life, recuperate) => {
   const { masters, lab } = life;
   const joiner = lab.boxes.find((box) => !life.wanted.has(box));
-  assert(joiner !== undefined, 'a lab has a blank machine');
+  assert(joiner !== undefined, 'a lab has an empty machine');
   for (let awaited = 1; awaited <= masters.length; awaited++) {
     await joinBox(life, joiner);
     await waitFor(

@@ -5,7 +5,7 @@ import { apiUrlOf } from './lab.ts';
 import { recordOf, type Script } from './life.ts';
 import { PRESHARED_TOKEN, reinstall, START_MS } from './membership.ts';
 
-/** A blank machine with the list of all masters must not found a second cluster, whatever its place in the list. */
+/** An empty machine with the list of all masters must not found a second cluster, whatever its place in the list. */
 export const reinstalledMasters: Script = async (life, recuperate) => {
   const { masters, lab } = life;
   assert(lab.controls !== undefined, 'the lab is simulated');

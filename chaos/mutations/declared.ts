@@ -13,13 +13,13 @@ const plantInSequences = (name: string, bug: Pick<Mutation, 'story' | 'script'> 
 export const DECLARED_MUTATIONS: readonly Mutation[] = [
   plant('founds-beside-archive', {
     story: 'empty members found a new cluster although the archive has data',
-    file: 'server/declared/beginning.js',
+    file: 'server/declared/bootstrap.js',
     find: 'timelines.length === 0',
     replace: 'true',
   }),
   plant('restores-twice', {
     story: 'a restore that was left in the values is done again',
-    file: 'server/declared/beginning.js',
+    file: 'server/declared/bootstrap.js',
     find: 'timeline.restoredTo === restoredTo',
     replace: 'false',
   }),
@@ -49,20 +49,20 @@ export const DECLARED_MUTATIONS: readonly Mutation[] = [
   }),
   plantInSequences('founding-displaces-data', {
     story: 'a newly founded cluster stays ready when the older data returns',
-    file: 'server/declared/rivals.js',
-    find: 'rival.standing.leader !== 0n',
+    file: 'server/declared/other-clusters.js',
+    find: 'foreign.status.leader !== 0n',
     replace: 'false',
   }),
   plantInSequences('old-majority-returns', {
     story: 'a majority that returns after a recovery serves beside the recovered member',
-    file: 'server/declared/rivals.js',
+    file: 'server/declared/other-clusters.js',
     find: 'verdict === "stop"',
     replace: 'false',
   }),
   plantInSequences('forced-member-continues', {
     story: 'a forced member stays ready beside a majority that ran throughout',
-    file: 'server/declared/rivals.js',
-    find: 'rival.lineage.outlived.includes(generationOf(own))',
+    file: 'server/declared/other-clusters.js',
+    find: 'foreign.lineage.outlived.includes(generationOf(own))',
     replace: 'false',
   }),
   plantInSequences('advice-omits-undeclared', {
@@ -73,7 +73,7 @@ export const DECLARED_MUTATIONS: readonly Mutation[] = [
   }),
   plantInSequences('unused-restore-acts-later', {
     story: 'a request to restore that found the cluster running acts after a later loss',
-    file: 'server/declared/beginning.js',
+    file: 'server/declared/bootstrap.js',
     find: 'outdated.includes(restoredTo)',
     replace: 'false',
   }),

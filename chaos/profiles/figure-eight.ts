@@ -54,12 +54,12 @@ async function figure(world: World, prng: Prng): Promise<void> {
   if (third === undefined) return;
   // A round trip to learn where the logs agree, one for the first old entry; the others follow a moment later.
   await world.clock.sleep(25 + prng.unit() * 60);
-  world.look();
+  world.probe();
   world.note(() => `! ${first.name} and ${ally.name} die, ${second.name} comes back`);
   first.crash('process');
   ally.crash('process');
   second.start();
   await leaderSoon(world, 2000, rest);
   await pause(60);
-  world.look();
+  world.probe();
 }

@@ -3,14 +3,14 @@ import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 
 /** The interval at which a step polls its condition, in milliseconds. */
-const LOOK_MS = 2;
+const PROBE_MS = 2;
 
 /** Waits for `find` to return a value. Returns undefined after `limitMs`, or when the clients have stopped. */
 export async function soon<T>(world: World, find: () => T | undefined, limitMs: number): Promise<T | undefined> {
   const untilMs = world.clock.nowMs() + limitMs;
   for (let found = find(); ; found = find()) {
     if (found !== undefined || world.isOver || world.clock.nowMs() >= untilMs) return found;
-    await world.clock.sleep(LOOK_MS);
+    await world.clock.sleep(PROBE_MS);
   }
 }
 

@@ -10,7 +10,7 @@ import { type Life, recordOf, runOrFail, withStore } from '../life/life.ts';
 import { joinBox, START_MS } from '../life/membership.ts';
 import type { SimNetwork } from '../sim/network.ts';
 
-/** A healthy cluster, one of its masters, and a blank machine. */
+/** A healthy cluster, one of its masters, and an empty machine. */
 export interface Setup {
   readonly life: Life;
   readonly master: Box;

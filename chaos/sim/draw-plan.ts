@@ -59,7 +59,7 @@ function drawnPlan(seed: number, hours: number | undefined): Omit<Plan, 'profile
     compactions: 0.02,
     thinkMs: isQuiet ? 60_000 : tickMs * prng.pick([2, 4, 10]),
     faultPauseMs: isQuiet ? 600_000 : tickMs * prng.pick([8, 15, 40]),
-    operatorLookMs: isQuiet ? 5000 : 500,
+    operatorProbeMs: isQuiet ? 5000 : 500,
     operatorPauseMs: isQuiet ? 1_200_000 : 10_000,
     watchMs: isQuiet ? 600_000 : 15_000,
     faults,

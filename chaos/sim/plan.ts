@@ -32,7 +32,7 @@ export interface Plan {
   /** Members' keys are compared only at multiples of this revision, because each time reads all of them. Default: 1. */
   readonly comparesEvery?: number;
   /** The time between two checks of the operator, and roughly between two changes of the membership. */
-  readonly operatorLookMs: number;
+  readonly operatorProbeMs: number;
   readonly operatorPauseMs: number;
   /** How long a watcher stays on one stream, at most. */
   readonly watchMs: number;

@@ -1,6 +1,6 @@
 import { byteString, utf8Text } from '../../base/bytes.ts';
 import { decodeKeyValue, type Event } from '../../proto/gen/etcd.ts';
-import type { LeaseLook, LeaseRecord } from '../checkers/leases.ts';
+import type { LeaseProbe, LeaseRecord } from '../checkers/leases.ts';
 import type { GuardedWrite } from '../checkers/locks.ts';
 import type { ReadRecord } from '../checkers/reads.ts';
 import type { Change } from '../checkers/revision-log.ts';
@@ -56,7 +56,7 @@ export class Records {
   readonly refused: { readonly client: number; readonly values: readonly string[] }[] = [];
   readonly watches: OpenWatch[] = [];
   readonly leases: OpenLease[] = [];
-  readonly leaseLooks: LeaseLook[] = [];
+  readonly leaseLooks: LeaseProbe[] = [];
   readonly guarded: GuardedWrite[] = [];
   readonly states: StateReport[] = [];
   /** Revisions to which a client requested a compaction. */

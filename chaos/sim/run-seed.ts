@@ -157,7 +157,7 @@ async function finish(world: World, guest: Guest | undefined): Promise<void> {
     world.isSettled() &&
     world.present.every((member) => isVoting(member));
   if (!(await world.until(isWhole, ticksMs(SETTLE_TICKS))))
-    world.violations.push(`no agreement after healing: ${standing(world)}`);
+    world.violations.push(`no agreement after healing: ${describeMembers(world)}`);
   for (const { name } of world.present) await checkProgress(world, name, ticksMs(PROGRESS_TICKS));
   if (guest !== undefined) await leave(world, guest);
   await world.until(() => leasesLeft(world).size === 0, ticksMs(LEASES_GONE_TICKS));
@@ -171,7 +171,7 @@ async function finish(world: World, guest: Guest | undefined): Promise<void> {
     world.present.every(({ running }) => running?.member.machine.clusterFormat === COMMAND_FORMAT) &&
     haveWatchersCaughtUp(world);
   if (!(await world.until(isCaughtUp, ticksMs(SETTLE_TICKS))))
-    world.violations.push(`watches or members stay behind: ${standing(world)}`);
+    world.violations.push(`watches or members stay behind: ${describeMembers(world)}`);
   await collectStates(world);
 }
 
@@ -215,7 +215,7 @@ function isVoting(member: { readonly running: World['members'][number]['running'
 }
 
 /** Returns the state of every member, for a report. */
-function standing(world: World): string {
+function describeMembers(world: World): string {
   return world.present
     .map(({ name, running, isTainted }) => {
       if (running === undefined) return `${name} is down${isTainted ? ' with a damaged disk' : ''}`;

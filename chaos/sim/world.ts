@@ -37,7 +37,7 @@ const TIMERS_PER_SAMPLE = { busy: 25, quiet: 400 };
 const OPERATOR_LOOKS_MS = 1000;
 
 /** Virtual milliseconds between two polls of a condition. */
-const LOOK_MS = 5;
+const PROBE_MS = 5;
 
 /** A cluster of complete members in one process and one virtual time. All randomness comes from the seed. */
 export class World {
@@ -187,12 +187,12 @@ export class World {
 
   /** Resolves with whether `condition` held in time; immediately if a violation has been found. */
   until(condition: () => boolean, limitMs: number): Promise<boolean> {
-    let nextLookMs = this.clock.nowMs();
+    let nextProbeMs = this.clock.nowMs();
     return this.clock.runUntil(() => {
       this.#sample();
       if (this.isBroken) return true;
-      if (this.clock.nowMs() < nextLookMs) return false;
-      nextLookMs = this.clock.nowMs() + LOOK_MS;
+      if (this.clock.nowMs() < nextProbeMs) return false;
+      nextProbeMs = this.clock.nowMs() + PROBE_MS;
       return condition();
     }, limitMs);
   }
@@ -262,14 +262,14 @@ export class World {
   }
 
   /** Samples the Raft state of all members, in addition to the periodic samples. */
-  look(): void {
+  probe(): void {
     this.#sampledAt = this.clock.fired;
     for (const { name, running } of this.members) if (running !== undefined) this.#sampleOne(name, running);
   }
 
   #sample(): void {
     if (this.clock.fired - this.#sampledAt < TIMERS_PER_SAMPLE[this.plan.isQuiet ? 'quiet' : 'busy']) return;
-    this.look();
+    this.probe();
   }
 
   #sampleOne(name: string, { number, member }: ActiveRun): void {

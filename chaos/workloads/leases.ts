@@ -24,7 +24,7 @@ export async function runLeaseClient(world: World, client: number, prng: Prng): 
       await renew(world, client, lease, prng);
       const id = prng.pick([lease.id, lease.id, before?.id ?? 0n, 0n]);
       await hang(world, client, { key: `l/${client}/${prng.pick(['a', 'b'])}`, id, prng });
-      if (prng.chance(0.3)) await look(world, client, prng.pick([lease.id, before?.id ?? lease.id]), prng);
+      if (prng.chance(0.3)) await probe(world, client, prng.pick([lease.id, before?.id ?? lease.id]), prng);
     }
     if (prng.chance(0.2)) await revoke(world, client, lease, prng);
     before = lease;
@@ -78,7 +78,7 @@ async function hang(
   if (target !== undefined) await attempt(world, client, target, (kv) => kv.put(put));
 }
 
-async function look(world: World, client: number, id: bigint, prng: Prng): Promise<void> {
+async function probe(world: World, client: number, id: bigint, prng: Prng): Promise<void> {
   const target = world.someMember(prng);
   const fromRevision = world.log.last;
   const seen = target && (await attempt(world, client, target, (kv) => kv.leaseTimeToLive({ ID: id, keys: true })));

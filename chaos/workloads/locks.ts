@@ -5,7 +5,7 @@ import { attempt } from './calls.ts';
 import { isStillHeld, putIfNew, putOp, underLock } from './kv-calls.ts';
 
 /** Milliseconds between two checks of the lock's owner. */
-const LOOK_MS = 100;
+const PROBE_MS = 100;
 
 /** A lock that a client holds. */
 interface Held {
@@ -78,7 +78,7 @@ async function queueUp(
     const rows = seen?.kvs.map((kv) => decodeKeyValue(kv)).sort((a, b) => a.createRevision - b.createRevision);
     if (rows?.[0]?.key === key) return { lock, isQueue: true, key, owner, token };
     if (rows !== undefined && !rows.some((row) => row.key === key)) return undefined;
-    await world.clock.sleep(LOOK_MS);
+    await world.clock.sleep(PROBE_MS);
   }
   return undefined;
 }

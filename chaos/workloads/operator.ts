@@ -33,14 +33,14 @@ class Operator {
     const world = this.#world;
     while (!world.isStopped) {
       if (this.#joining.size === 0 && this.#damaged() === undefined) world.changers.delete(NAME);
-      await world.clock.sleep(world.plan.operatorLookMs);
+      await world.clock.sleep(world.plan.operatorProbeMs);
       if (world.isStopped) return;
       world.changers.add(NAME);
-      await this.#look();
+      await this.#probe();
     }
   }
 
-  async #look(): Promise<void> {
+  async #probe(): Promise<void> {
     const { clock, plan } = this.#world;
     if (clock.nowMs() < this.#doubtMs) await this.#reconcile();
     for (const member of this.#joining) if (await this.#promote(member)) this.#joining.delete(member);

@@ -11,7 +11,7 @@ import { onInterrupt } from '../../server/process/signals.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { addOutput, say } from './output.ts';
+import { addOutput, printLine } from './output.ts';
 
 const ACTIONS = {
   check: {
@@ -59,10 +59,10 @@ Examples:
     if (misplaced !== undefined) throw new UsageError(`only --check and keelson server take --${misplaced}`);
     const machine = await localMachine(masterDirectory(given));
     const commands = await import('../../server/master/adopt/commands.ts');
-    if (action === 'revert') return commands.revert(machine, flags.get(action), say);
-    if (action !== 'export') return commands[action](machine, say);
+    if (action === 'revert') return commands.revert(machine, flags.get(action), printLine);
+    if (action !== 'export') return commands[action](machine, printLine);
     return commands.exportTo(machine, flags.get(action), {
-      say,
+      print: printLine,
       save: (await import('../run/snapshot-save.ts')).saveSnapshot,
     });
   });
@@ -81,8 +81,8 @@ async function check(
   const { settings } = loadServerSettings(flags, process.env);
   // Only an exit removes the temporary copy of the keys.
   onInterrupt(() => process.exit(EXIT.failure));
-  const sayProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-  const { kubeadm, findings, objects, compared } = await previewAdoption(settings, sayProgress);
+  const printProgress = (line: string): void => void process.stderr.write(`${line}\n`);
+  const { kubeadm, findings, objects, compared } = await previewAdoption(settings, printProgress);
   const adoptable = findings.blockers.length === 0;
   const etcd = kubeadm.etcdPeer === undefined ? 'external' : 'stacked';
   const names = new Set(findings.all.flatMap(({ name }) => name ?? []));

@@ -23,8 +23,8 @@ export function forgetCommand(): Command {
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = parseFlags(FLAGS, given).get('dry-run');
     const { forgetArchives } = await import('../../server/master/backup/forget.ts');
-    const say = (line: string): void => void process.stderr.write(`${line}\n`);
-    const archives = await forgetArchives(await localMachine(masterDirectory(given)), { isDryRun, say });
+    const printLine = (line: string): void => void process.stderr.write(`${line}\n`);
+    const archives = await forgetArchives(await localMachine(masterDirectory(given)), { isDryRun, print: printLine });
     const result = `${isDryRun ? 'Would give' : 'Gave'} up ${archives.join(', ')}. Repeat the revocations, deletions of tokens, rotations and changes of settings that followed the restored point.`;
     print({ archives }, archives.length === 0 ? 'The masters wait for no archive.' : result);
   });

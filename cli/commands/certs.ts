@@ -7,7 +7,7 @@ import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { addOutput, say } from './output.ts';
+import { addOutput, printLine } from './output.ts';
 
 /** `keelson certs`: the certificates of a master or of a local cluster. */
 export function certsCommand(): Command {
@@ -97,7 +97,7 @@ function revokeCommand(): Command {
     await revoke(
       await localMachine(masterDirectory(given)),
       certificate === undefined ? { users, untilMs, allowsUnlisted: flags.get('unlisted') } : { certificate },
-      say,
+      printLine,
     );
   });
 }
@@ -138,13 +138,13 @@ function rotateCommand(): Command {
         isForced: flags.get('force') || !process.stdin.isTTY,
         keyType,
         timeoutMs: flags.get('timeout'),
-        say,
+        print: printLine,
       };
       const { rotateAuthorities } = await import('../../server/master/keys/rotate.ts');
       return rotateAuthorities(await localMachine(masterDirectory(given)), options);
     }
     if (flags.get('finish')) throw new UsageError('--finish needs --ca');
     const { rotateCertificates } = await import('../certs/commands.ts');
-    for (const file of await rotateCertificates(givenDirectory(given))) say(`rotated ${file}`);
+    for (const file of await rotateCertificates(givenDirectory(given))) printLine(`rotated ${file}`);
   });
 }

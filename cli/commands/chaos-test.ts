@@ -8,7 +8,7 @@ import { addSettings } from '../flags/add-flags.ts';
 import { SERVER_FLAGS } from '../flags/envtest-flags.ts';
 import { addReport } from './chaos-run.ts';
 import { leafCommand } from './leaf.ts';
-import { say } from './output.ts';
+import { printLine } from './output.ts';
 
 interface Options {
   readonly writeOverlay?: string;
@@ -41,7 +41,7 @@ Examples:
       if (words.length + servers.size + given.size > 0)
         throw new UsageError('--write-overlay takes no command and no other flags');
       const { findGo, writeOverlay } = await import('../../fault-suite/overlay.ts');
-      return say(await writeOverlay(resolve(options.writeOverlay), process.cwd(), await findGo()));
+      return printLine(await writeOverlay(resolve(options.writeOverlay), process.cwd(), await findGo()));
     }
     if (words.length === 0)
       throw new UsageError('name the command that runs the tests after --, as in: keelson chaos test -- go test ./...');

@@ -38,7 +38,7 @@ Examples:
     ]);
     const api = new CheckApi(readKubeconfig(options));
     try {
-      const report = await runCheck(api, { ...options, say: (line) => process.stderr.write(`${line}\n`) });
+      const report = await runCheck(api, { ...options, print: (line) => process.stderr.write(`${line}\n`) });
       print(report, formatReport(report));
       if (report.result === 'failed') exit(EXIT.failure);
     } catch (cause) {

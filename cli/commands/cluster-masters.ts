@@ -7,7 +7,7 @@ import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost, localMachine } from './machine.ts';
-import { say } from './output.ts';
+import { printLine } from './output.ts';
 import { addPlanOutput } from './plan-output.ts';
 
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'check and report, but change nothing' } } as const;
@@ -41,7 +41,7 @@ export function removeCommand(): Command {
     if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const credentials = { ...(tls && { tls }), ...(user && { user }) };
-    const options = { which, isDryRun: flags.get('dry-run'), say };
+    const options = { which, isDryRun: flags.get('dry-run'), print: printLine };
     if (!flags.has('endpoints')) {
       const { removeMaster } = await import('../../server/master/membership/commands.ts');
       return removeMaster(await localMachine(masterDirectory(given)), { ...options, credentials });

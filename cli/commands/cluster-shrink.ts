@@ -7,7 +7,7 @@ import { nodeClock } from '../../io/node/clock.ts';
 import type { TlsSource } from '../../io/node/tls/source.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
-import { say } from './output.ts';
+import { printLine } from './output.ts';
 
 const SHRINK_FLAGS = {
   to: { type: 'text', value: 'NAME=URL,...', help: 'names and peer URLs of the members that stay' },
@@ -59,7 +59,12 @@ Example:
     const tls = isSecure ? await openPeerTls(flags) : undefined;
     const io = { clock: nodeClock, network: createNodeNetwork(tls === undefined ? {} : { tls }) };
     if (flags.has('new-template') && flags.get('new-template') !== flags.get('old-template'))
-      await checkRollout(io, { declared, timeoutMs: flags.get('timeout'), skipsSilent: flags.get('skip-silent'), say });
+      await checkRollout(io, {
+        declared,
+        timeoutMs: flags.get('timeout'),
+        skipsSilent: flags.get('skip-silent'),
+        print: printLine,
+      });
     await shrinkCluster(io, {
       declared,
       former: flags.has('from') ? clusterOf(flags.get('from'), 'from') : undefined,
@@ -68,7 +73,7 @@ Example:
       isDryRun: flags.get('dry-run'),
       skipsStopped: flags.get('skip-stopped'),
       isForced: flags.get('force'),
-      say,
+      print: printLine,
     });
   });
 }
@@ -77,7 +82,7 @@ Example:
 async function openPeerTls(flags: Flags<typeof SHRINK_FLAGS>): Promise<TlsSource | undefined> {
   if (!flags.has('cert') || !flags.has('key')) throw new UsageError('https peer URLs need --cert and --key');
   if (flags.get('skip-stopped') && !flags.files.exists(flags.get('cert'))) {
-    say(`${flags.get('cert')} does not exist, so no running member will respond`);
+    printLine(`${flags.get('cert')} does not exist, so no running member will respond`);
     return undefined;
   }
   const { TlsSource } = await import('../../io/node/tls/source.ts');

@@ -12,7 +12,7 @@ import { recoverCommand, removeCommand, resumeCommand } from './cluster-masters.
 import { shrinkCommand } from './cluster-shrink.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { say } from './output.ts';
+import { printLine } from './output.ts';
 
 /** `keelson cluster`: operations on a cluster as a whole. */
 export function clusterCommand(): Command {
@@ -53,7 +53,7 @@ Example:
         cluster,
         clock: nodeClock,
         connect: (...endpoints) => connectKvClient({ ...connection, endpoints }),
-        say,
+        print: printLine,
       });
     } finally {
       await cluster.close();
@@ -82,7 +82,7 @@ Examples:
     const master = masterToRebuild(given);
     if (master !== undefined) {
       const { rebuildMaster } = await import('../../server/master/membership/commands.ts');
-      return rebuildMaster(await localMachine(master.paths.root), { endpoints: master.endpoints, say });
+      return rebuildMaster(await localMachine(master.paths.root), { endpoints: master.endpoints, print: printLine });
     }
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([
@@ -98,7 +98,7 @@ Examples:
         disk: nodeDisk,
         clock: nodeClock,
         connect: (...endpoints) => connectKvClient({ ...connection, endpoints }),
-        say,
+        print: printLine,
       });
     } finally {
       await cluster.close();

@@ -7,7 +7,7 @@ import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { addOutput, say } from './output.ts';
+import { addOutput, printLine } from './output.ts';
 
 const GET_FLAGS = {
   ...MASTER_DIRECTORY_FLAG,
@@ -93,10 +93,10 @@ function addChange(command: Command, parse: (words: readonly string[]) => readon
     const [repeated] = assignments.find(([name], i) => assignments.findIndex(([other]) => other === name) < i) ?? [];
     if (repeated !== undefined)
       throw new UsageError(`${repeated} is given twice; separate the items of a list with commas`);
-    const options = { isDryRun: flags.get('dry-run'), isForced: flags.get('force'), say };
+    const options = { isDryRun: flags.get('dry-run'), isForced: flags.get('force'), print: printLine };
     await setSettings(await localMachine(masterDirectory(given)), new Map(assignments), options);
     if (options.isDryRun) return;
-    say("The cluster's settings are changed.");
+    printLine("The cluster's settings are changed.");
     const podSubnet = new Map(assignments).get('cluster-cidr');
     if (podSubnet !== undefined) await publishNetwork(masterDirectory(given), podSubnet);
   });
@@ -106,7 +106,7 @@ function addChange(command: Command, parse: (words: readonly string[]) => readon
 async function publishNetwork(root: string, podSubnet: string): Promise<void> {
   const { publishPodNetwork } = await import('../../server/master/membership/node-token.ts');
   await publishPodNetwork(await localMachine(root), podSubnet.replaceAll(' ', '')).catch((error: Error) =>
-    say(`warning: set podSubnet in the ConfigMap kube-system/kubeadm-config yourself: ${error.message}`),
+    printLine(`warning: set podSubnet in the ConfigMap kube-system/kubeadm-config yourself: ${error.message}`),
   );
 }
 

@@ -60,7 +60,7 @@ Examples:
       import('../../server/process/shutdown.ts'),
     ]);
     // The link grants the rights of the kubeconfig's user, so it must not reach a log.
-    const say = (link: string): void =>
+    const printLine = (link: string): void =>
       void process.stdout.write(
         process.stdout.isTTY
           ? `This link signs one browser in:\n  ${link}\n`
@@ -71,12 +71,12 @@ Examples:
       port,
       ...(store !== undefined && { store }),
       observeBackup: (await import('../status/console-backup.ts')).observeBackup,
-      onSignIn: (_, next) => say(next),
+      onSignIn: (_, next) => printLine(next),
     }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE') throw error;
       throw new UsageError(`port ${port} on 127.0.0.1 is in use; choose another with --port`);
     });
-    say(running.link);
+    printLine(running.link);
     const logger = createLogger({ level, format: 'json', outputs: ['stderr'] }, { console: running.url });
     exit(await runUntilStopped(() => running.close(), { logger }));
   });

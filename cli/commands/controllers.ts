@@ -3,7 +3,7 @@ import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flag
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { say } from './output.ts';
+import { printLine } from './output.ts';
 
 /** `keelson controllers`: the end of --pause-controllers. */
 export function controllersCommand(): Command {
@@ -15,7 +15,7 @@ export function controllersCommand(): Command {
   const given = addSettings(resume, MASTER_DIRECTORY_FLAG);
   resume.allowExcessArguments(false).action(async () => {
     const { resumeControllers } = await import('../../server/master/recovery/pause.ts');
-    say(await resumeControllers(await localMachine(masterDirectory(given))));
+    printLine(await resumeControllers(await localMachine(masterDirectory(given))));
   });
   return new Command('controllers').summary('resume the controllers after a restore').addCommand(resume);
 }

@@ -3,7 +3,7 @@ import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flag
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { say } from './output.ts';
+import { printLine } from './output.ts';
 
 /** `keelson secrets`: the keys of the stored objects. */
 export function secretsCommand(): Command {
@@ -17,9 +17,11 @@ export function secretsCommand(): Command {
     const root = masterDirectory(given);
     const name = await (await import('../../server/master/settings/commands.ts')).rotateSecrets(
       await localMachine(root),
-      say,
+      printLine,
     );
-    say(`All Secrets are encrypted with ${name}. If you keep a copy of ${root}/pki for snapshots, copy it again now.`);
+    printLine(
+      `All Secrets are encrypted with ${name}. If you keep a copy of ${root}/pki for snapshots, copy it again now.`,
+    );
   });
   return new Command('secrets')
     .summary('manage the encryption of Secrets at rest')
@@ -37,6 +39,6 @@ function giveUpCommand(): Command {
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   return command.allowExcessArguments(false).action(async ({ confirm }: { readonly confirm?: string }) => {
     const { giveUp } = await import('../../server/master/settings/encryption/give-up.ts');
-    await giveUp(await localMachine(masterDirectory(given)), { confirm, say });
+    await giveUp(await localMachine(masterDirectory(given)), { confirm, print: printLine });
   });
 }

@@ -9,7 +9,7 @@ import {
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
-import { addOutput, say } from './output.ts';
+import { addOutput, printLine } from './output.ts';
 
 const load = () => import('../../server/setup/commands.ts');
 
@@ -32,8 +32,8 @@ export function setupCommand(exit: (code: number) => void): Command {
     .summary('join a cluster as a node that runs applications')
     .description('Checks this machine, starts a node on it, and waits until that is ready. It can be repeated.');
   const [ofMaster, ofWorker] = [addSettings(master, SETUP_MASTER_FLAGS), addSettings(worker, SETUP_WORKER_FLAGS)];
-  master.action(async () => (await load()).setUp('master', ofMaster, say));
-  worker.action(async () => (await load()).setUp('worker', ofWorker, say));
+  master.action(async () => (await load()).setUp('master', ofMaster, printLine));
+  worker.action(async () => (await load()).setUp('worker', ofWorker, printLine));
   const command = new Command('setup').summary('turn this machine into a master or a worker');
   for (const each of [master, worker, joinCommands(), updateCommand(exit), undoCommand()])
     command.addCommand(each.allowExcessArguments(false));
@@ -61,7 +61,7 @@ function updateCommand(exit: (code: number) => void): Command {
   const given = addSettings(command, SETUP_UPDATE_FLAGS);
   return command.action(async () => {
     const { update } = await import('../../server/setup/update/command.ts');
-    exit(await update(given, say));
+    exit(await update(given, printLine));
   });
 }
 
@@ -74,6 +74,6 @@ function undoCommand(): Command {
   const given = addSettings(command, SETUP_UNDO_FLAGS);
   return command.action(async () => {
     const isDryRun = parseFlags(SETUP_UNDO_FLAGS, given).get('dry-run');
-    await (await load()).undo({ isDryRun, say });
+    await (await load()).undo({ isDryRun, print: printLine });
   });
 }

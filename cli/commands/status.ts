@@ -7,7 +7,7 @@ import { EXIT, ExitError } from '../../config/usage-error.ts';
 import type { Host } from '../../server/host/host.ts';
 import type { Selection } from '../../server/master/status/advice.ts';
 import { addSettings } from '../flags/add-flags.ts';
-import { describeBlank, STATUS_FLAGS, type StatusSettings, statusSettings } from '../flags/status-options.ts';
+import { describeEmpty, STATUS_FLAGS, type StatusSettings, statusSettings } from '../flags/status-options.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 import { addOutput } from './output.ts';
@@ -37,7 +37,7 @@ Examples:
       import('../status/text.ts'),
     ]);
     const host = await localHost();
-    await assertNotBlank(settings, host);
+    await assertNotEmpty(settings, host);
     const cluster = await observeCluster({ ...settings, host });
     const selection = selectionOf(given);
     const problems = findProblems(cluster, Date.now(), selection);
@@ -56,13 +56,13 @@ function selectionOf(given: Given): Selection {
 }
 
 /** Errors: ExitError if this machine has neither a master's data nor a member at the default endpoint. */
-async function assertNotBlank({ blankDirectory, connection, timeoutMs }: StatusSettings, host: Host): Promise<void> {
-  if (blankDirectory === undefined || isDefaultFileHidden()) return;
+async function assertNotEmpty({ emptyDirectory, connection, timeoutMs }: StatusSettings, host: Host): Promise<void> {
+  if (emptyDirectory === undefined || isDefaultFileHidden()) return;
   await host
     .send({}, { url: `${connection.endpoints[0]}/version`, timeoutMs })
     .catch(({ code }: NodeJS.ErrnoException) => {
       if (code !== 'ECONNREFUSED') return;
       const other = 'for another cluster, give --data-dir or --endpoints';
-      throw new ExitError(EXIT.failure, `no member is reachable: ${describeBlank(blankDirectory)}; ${other}`);
+      throw new ExitError(EXIT.failure, `no member is reachable: ${describeEmpty(emptyDirectory)}; ${other}`);
     });
 }

@@ -6,7 +6,7 @@ import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost, localMachine } from './machine.ts';
-import { addOutput, say } from './output.ts';
+import { addOutput, printLine } from './output.ts';
 
 /** A token is useless after its CA has expired. */
 const MAX_TTL_MS = 87_600 * 3_600_000;
@@ -66,7 +66,7 @@ function generateCommand(): Command {
     );
   return command.allowExcessArguments(false).action(async () => {
     const { generateToken } = await import('../../server/master/membership/preshared-token.ts');
-    say(generateToken((await localHost()).random));
+    printLine(generateToken((await localHost()).random));
   });
 }
 
@@ -92,6 +92,6 @@ function deleteCommand(): Command {
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   return command.allowExcessArguments(false).action(async (which: string) => {
     const { deleteFor } = await import('../../server/master/membership/token-commands.ts');
-    say(`deleted the token ${await deleteFor(await localMachine(masterDirectory(given)), which)}`);
+    printLine(`deleted the token ${await deleteFor(await localMachine(masterDirectory(given)), which)}`);
   });
 }

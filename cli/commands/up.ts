@@ -85,16 +85,16 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
   try {
     if (!isNew) await assertPortsFree(plan, isNew);
     const { environment, ignored } = environmentOfChildren(process.env);
-    if (ignored.length > 0) say(`ignoring flags that this command sets itself: ${ignored.join(', ')}`);
+    if (ignored.length > 0) printLine(`ignoring flags that this command sets itself: ${ignored.join(', ')}`);
     if (!isLoopback(plan.host))
-      say(
+      printLine(
         `warning: the store's client and peer ports on ${plan.host} have no authentication: anyone who can reach them can read and change everything, including Secrets`,
       );
     const kept = isNew
       ? []
       : keptSettings(plan, request).filter((name) => settings.names().some((given) => given === name));
     if (kept.length > 0)
-      say(
+      printLine(
         `${dataDir} holds a cluster, which keeps its addresses: ${kept.map((name) => `--${name}`).join(', ')} not used`,
       );
     const [{ LocalCluster }, storePki] = await Promise.all([
@@ -111,7 +111,7 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
       environment,
       isNew,
       innerPeerPorts: settings.get('allow-faults') ? await portsBeside(plan) : undefined,
-      say,
+      print: printLine,
     });
     return await run(cluster, { settings, dataDir, consolePort, newest: plan.newestRelease });
   } finally {
@@ -132,7 +132,7 @@ async function checkPassed(settings: Settings): Promise<void> {
   apiServerSettings(settings);
 }
 
-function say(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`keelson: ${line}\n`);
   try {
     if (logPath !== undefined) appendFileSync(logPath, `${new Date().toISOString()} ${line}\n`, { mode: 0o600 });
@@ -173,7 +173,7 @@ async function run(
   const interruption = new AbortController();
   const { signal } = interruption;
   void asked.then(() => {
-    say('stopping ...');
+    printLine('stopping ...');
     interruption.abort();
   });
   const startedMs = Date.now();
@@ -187,14 +187,14 @@ async function run(
       const { describeNewerObjects } = await import('../up/newer-objects.ts');
       const failed = (error: unknown): string[] => [`cannot check for objects of Kubernetes ${newest}: ${error}`];
       for (const line of await describeNewerObjects(cluster, { settings, newest }).catch(failed))
-        say(`warning: ${line}`);
+        printLine(`warning: ${line}`);
     }
     process.stdout.write(welcome(running, dataDir, (Date.now() - startedMs) / 1000, { isDetached }));
     noteStarted();
     // Start the console last, so that it does not delay the cluster.
     if (consolePort !== undefined)
       opening = import('../up/console.ts').then(({ openConsole }) =>
-        openConsole({ port: consolePort, cluster, dataDir, say }),
+        openConsole({ port: consolePort, cluster, dataDir, print: printLine }),
       );
     if (isDetached) {
       await opening;

@@ -9,7 +9,7 @@ import type { Upgrade } from '../../server/master/settings/upgrade/change.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
-import { addOutput, say } from './output.ts';
+import { addOutput, printLine } from './output.ts';
 
 const FLAGS = {
   to: {
@@ -42,11 +42,11 @@ export function upgradeCommand(exit: (code: number) => void): Command {
     if (to === undefined) throw new UsageError('--to is required; keelson status shows the current release');
     const { upgrade } = await import('../../server/master/settings/upgrade/command.ts');
     const progress =
-      command.opts()['output'] === 'json' ? (line: string) => void process.stderr.write(`${line}\n`) : say;
+      command.opts()['output'] === 'json' ? (line: string) => void process.stderr.write(`${line}\n`) : printLine;
     const result = await upgrade(await localMachine(masterDirectory(given)), {
       to,
       isDryRun: flags.get('dry-run'),
-      say: progress,
+      print: progress,
     });
     const lines = result.findings.map(({ severity, subject, message }) => `${severity}: ${subject}: ${message}`);
     print(result, [...lines.map(printable), verdictOf(result)].join('\n'));

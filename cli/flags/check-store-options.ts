@@ -54,8 +54,8 @@ export function checkStoreSettings(
 }
 
 function findStore(given: Given, environment: Parameters<typeof statusSettings>[1]): KvClientOptions {
-  const { connection, blankDirectory } = statusSettings(given, environment);
-  if (blankDirectory === undefined) return connection;
+  const { connection, emptyDirectory } = statusSettings(given, environment);
+  if (emptyDirectory === undefined) return connection;
   throw new UsageError(
     'this machine has no master; name the store to check with --endpoints, --snapshot or --data-dir',
   );

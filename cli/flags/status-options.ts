@@ -34,7 +34,7 @@ export interface StatusSettings extends Omit<StatusTarget, 'host'> {
   readonly check: boolean;
   readonly json: boolean;
   /** Set if nothing names a cluster: the directory in which this machine's master would have its data. */
-  readonly blankDirectory?: string;
+  readonly emptyDirectory?: string;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -69,7 +69,7 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
     connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },
     ...(known.size === 0 &&
       !existsSync(join(defaultMasterDirectory(environment), 'FORMAT')) && {
-        blankDirectory: defaultMasterDirectory(environment),
+        emptyDirectory: defaultMasterDirectory(environment),
       }),
     check: flags.get('check'),
     timeoutMs: flags.get('timeout'),
@@ -78,7 +78,7 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
 }
 
 /** Explains a directory without a cluster. A master writes nothing there until it has met the others. */
-export const describeBlank = (root: string): string =>
+export const describeEmpty = (root: string): string =>
   `no master has joined a cluster in ${root} yet; a new one waits until the others run and accept its token, and its log names them (journalctl -u keelson-server)`;
 
 function checkEndpoint(endpoint: string): void {
@@ -127,7 +127,7 @@ function readCluster(root: string): LocalCluster {
     return { master, connection: storeAccess(paths, master), apiAccess: tlsBeside(join(paths.pki, 'ca.crt')) };
   const path = join(root, 'endpoints.json');
   if (!existsSync(path) && existsSync(`${root}/.`) && readdirSync(root).length === 0)
-    throw new UsageError(`--data-dir: ${describeBlank(root)}`);
+    throw new UsageError(`--data-dir: ${describeEmpty(root)}`);
   const text = readText(path, '--data-dir');
   try {
     const { members, apiservers, ca } = JSON.parse(text) as {

@@ -20,7 +20,7 @@ import { readFork } from '../../server/fork/sources.ts';
 import { lockedDirectory } from '../../server/process/locked-directory.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { INTERRUPTS } from '../../server/process/signals.ts';
-import { say } from '../commands/output.ts';
+import { printLine } from '../commands/output.ts';
 import type { FORK_FLAGS } from '../flags/fork-flags.ts';
 import { findMasterData, forOtherData } from '../flags/stored-data.ts';
 import { detachedLine } from '../up/detach.ts';
@@ -32,7 +32,7 @@ export async function saveFork(source: Given, path: string): Promise<void> {
   await writeFile(path, await encodeFork(image), { flag: 'wx', mode: 0o600 }).catch((error: Error) => {
     throw new UsageError(`--save: ${error.message}`);
   });
-  say([`Saved ${describe(image)} to ${path}.`, ...image.notes].join('\n'));
+  printLine([`Saved ${describe(image)} to ${path}.`, ...image.notes].join('\n'));
 }
 
 /** Runs a fork until a signal arrives. Errors: those of `readFork` and `startCluster`. */
@@ -75,7 +75,7 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
       `  keelson diff --since ${cluster.fork?.copyRevision}    # also what the start has changed in the copy`,
       '',
     ];
-    say(lines.join('\n'));
+    printLine(lines.join('\n'));
     process.stdout.write(flags.get('detach') ? detachedLine(dataDir) : 'Ctrl-C discards the fork.\n');
     await interrupted;
   } finally {

@@ -34,7 +34,7 @@ export function enterCommand(command: Command): void {
   if (unit !== undefined && (isServed || (place !== 'server' && (owner === undefined || owner === service))))
     takeVariables(unit, defaultDirectory(command, served) === served ? served : undefined);
   if (place === 'server' && (!(isServed || (owner && process.env['SUDO_UID'])) || isAdopting(command))) return;
-  if (isServed && service !== undefined && creates(command, place)) owner ??= giveIfBlank(service, directory);
+  if (isServed && service !== undefined && creates(command, place)) owner ??= giveIfEmpty(service, directory);
   if (output !== undefined) owner = serviceAt(dirname(resolve(output)), service);
   if (owner !== undefined) becomeOwner(command, owner, directory);
   else if (output !== undefined && statusOf(output) === undefined) process.once('exit', () => giveToCaller(output));
@@ -81,7 +81,7 @@ const creates = (command: Command, place: Place): boolean =>
   (place === 'server' || place === 'restore') && boolOf(String(flagOf(command, 'dry-run'))) !== true;
 
 /** Gives the unit's directory to its user if it is missing or empty, as systemd would, and then returns that user. */
-function giveIfBlank(service: Account, directory: string): Account | undefined {
+function giveIfEmpty(service: Account, directory: string): Account | undefined {
   mkdirSync(dirname(directory), { recursive: true, mode: 0o755 });
   if (statusOf(directory) === undefined) mkdirSync(directory, { mode: 0o700 });
   if (readdirSync(directory).some((name) => name !== 'lost+found')) return undefined;

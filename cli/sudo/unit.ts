@@ -16,7 +16,7 @@ export interface Unit {
 
 /**
  * Reads the master's unit with its drop-ins and environment files, which needs no running systemd. Returns undefined if
- * there is none. A unit whose configuration file is missing, as on a blank machine, counts only if `restoresInto` is its
+ * there is none. A unit whose configuration file is missing, as on a new machine, counts only if `restoresInto` is its
  * working directory. Source: systemd.unit(5), systemd.exec(5).
  */
 export function readUnit({

@@ -44,7 +44,7 @@ export interface LocalClusterOptions {
   /** With --allow-faults: the port on which each member listens for peers, behind the proxy that takes its own. */
   readonly innerPeerPorts?: readonly number[] | undefined;
   /** Prints a line to the terminal. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** A local cluster: one process per member and one API server beside each, kept running. */
@@ -85,11 +85,11 @@ export class LocalCluster {
   readonly placement: Placement<Endpoints> = (_, components) => Promise.race([this.#start(components), this.#refused]);
 
   async #start(components: Components): Promise<Endpoints> {
-    const { dataDir, plan, say } = this.#options;
+    const { dataDir, plan, print: printLine } = this.#options;
     await mkdir(join(dataDir, 'logs'), { recursive: true, mode: 0o700 });
     const faults = await this.#prepareFaults(components);
     const generating = ensurePki(join(dataDir, 'pki'));
-    say(`starting ${counted(plan.members.length, 'member')} ...`);
+    printLine(`starting ${counted(plan.members.length, 'member')} ...`);
     components.add(() => startAll(this.#members));
     const pki = await generating;
     const { ca, admin } = pki;
@@ -100,7 +100,7 @@ export class LocalCluster {
     await Promise.all(
       plan.members.map((member) => untilReady(`${this.#clientUrl(member)}/health?exclude=NOSPACE`, signal)),
     );
-    say('the store is ready; starting API servers ...');
+    printLine('the store is ready; starting API servers ...');
     const [ids] = await Promise.all([this.#memberIds(signal), this.#untilApiServersAreReady(signal, tls)]);
     this.#ids = ids;
     await this.#writeKubeconfig(pki);
@@ -201,7 +201,7 @@ export class LocalCluster {
   }
 
   #child(name: string, args: readonly string[]): SupervisedChild {
-    const { dataDir, script, environment, isNew, say } = this.#options;
+    const { dataDir, script, environment, isNew, print: printLine } = this.#options;
     const logPath = join(dataDir, 'logs', `${name}.log`);
     let last = '';
     return createChild({
@@ -223,7 +223,7 @@ export class LocalCluster {
           return;
         }
         const next = againMs === undefined ? 'it will not be restarted' : `restarting it in ${againMs} ms`;
-        say(
+        printLine(
           how === last
             ? `${name} exited for the same reason; ${next}`
             : `${name} exited (${how}); ${next}; its log is ${logPath}`,
@@ -300,8 +300,8 @@ export class LocalCluster {
 
   /** Members and API servers read the renewed files by themselves. */
   #keepRenewed(pki: Pki): () => void {
-    const { dataDir, plan, say } = this.#options;
-    const warn = ({ err }: { err?: unknown }): void => say(`cannot renew certificates: ${String(err)}`);
+    const { dataDir, plan, print: printLine } = this.#options;
+    const warn = ({ err }: { err?: unknown }): void => printLine(`cannot renew certificates: ${String(err)}`);
     const reconcilers = new Reconcilers({ clock: nodeClock, logger: { info: () => undefined, warn } });
     const renewal = renewalReconciler({
       clock: nodeClock,
@@ -309,7 +309,7 @@ export class LocalCluster {
       leaves: () => localLeaves(dataDir, plan.host),
       onRenewed: async (leaves) => {
         await this.#writeKubeconfig({ ...pki, admin: await readPair(join(dataDir, 'pki', 'admin'), nodeDisk) });
-        say(`renewed ${leaves.map(({ path }) => `${path}.crt`).join(', ')}`);
+        printLine(`renewed ${leaves.map(({ path }) => `${path}.crt`).join(', ')}`);
       },
     });
     void reconcilers.start(renewal);
@@ -331,7 +331,7 @@ export class LocalCluster {
     const path = join(this.#options.dataDir, 'endpoints.json');
     this.#writing = this.#writing
       .then(() => writeEndpoints(path, this.endpoints()))
-      .catch((error: unknown) => this.#options.say(`cannot write ${path}: ${String(error)}`));
+      .catch((error: unknown) => this.#options.print(`cannot write ${path}: ${String(error)}`));
     return this.#writing;
   }
 

@@ -11,7 +11,7 @@ export interface UpConsoleOptions {
   readonly cluster: LocalCluster;
   readonly dataDir: string;
   /** Prints a line to the terminal. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /**
@@ -20,14 +20,14 @@ export interface UpConsoleOptions {
  * output.
  */
 export async function openConsole(options: UpConsoleOptions): Promise<{ close(): Promise<void> } | undefined> {
-  const { port, cluster, dataDir, say } = options;
+  const { port, cluster, dataDir, print: printLine } = options;
   const file = join(dataDir, 'console-link');
   const linkOn = async (stream: { readonly isTTY?: boolean }, link: string): Promise<string> => {
     await writePrivate(file, `${link}\n`);
     return stream.isTTY === true ? link : `the link in ${file}`;
   };
   const signedIn = async (next: string): Promise<void> =>
-    say(`a browser has signed in to the console; for the next one: ${await linkOn(process.stderr, next)}`);
+    printLine(`a browser has signed in to the console; for the next one: ${await linkOn(process.stderr, next)}`);
   try {
     const { startConsole } = await import('../../console/server.ts');
     const { apiServers, identity } = readKubeconfig(cluster);
@@ -38,7 +38,7 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
       store: await cluster.storeAccess(),
       observeBackup: (await import('../status/console-backup.ts')).observeBackup,
       kill: (name) => cluster.kill(name),
-      onSignIn: (_, next) => void signedIn(next).catch((error: unknown) => say(messageOf(error))),
+      onSignIn: (_, next) => void signedIn(next).catch((error: unknown) => printLine(messageOf(error))),
     });
     process.stdout.write(`\nConsole, for one browser: ${await linkOn(process.stdout, running.link)}\n`);
     return {
@@ -50,7 +50,7 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
   } catch (error) {
     const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
     const why = isTaken ? `port ${port} is in use; choose another with --console-port` : messageOf(error);
-    say(`cannot start the console: ${why}`);
+    printLine(`cannot start the console: ${why}`);
     return undefined;
   }
 }

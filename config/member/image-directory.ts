@@ -38,7 +38,7 @@ export async function withImageDirectory(sources: MemberSources, container = thi
   if (image === undefined) return sources;
   const given = image.inputs.findLast(({ name }) => name === 'data-dir');
   const paths = candidatesFor(given, settings.get('name'), container);
-  const places = await Promise.all([...new Set([...paths, BITNAMI.dataDir])].map((path) => look(path, container)));
+  const places = await Promise.all([...new Set([...paths, BITNAMI.dataDir])].map((path) => inspect(path, container)));
   const found = chooseStore(places.filter(({ path }) => paths.includes(path)));
   const strays = places.filter(({ path, holds }) => path !== found && (holds === 'other' || holds === 'member'));
   const dataDir = found ?? (await chooseNew(given, settings.get('name'), container));
@@ -68,7 +68,7 @@ function candidatesFor(given: Input | undefined, name: string, { workingDir }: C
 /** Bitnami's scripts overwrite this variable. */
 const isOverwritten = ({ source }: Input): boolean => source.place === 'ETCD_DATA_DIR';
 
-async function look(path: string, { disk }: Container): Promise<Place> {
+async function inspect(path: string, { disk }: Container): Promise<Place> {
   try {
     const { kind, isUsed, hasEtcd } = await classifyDirectory(disk, { dataDir: path });
     if (kind === 'begun') return { path, holds: 'begun' };

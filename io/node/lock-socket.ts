@@ -201,7 +201,7 @@ export class Nearby {
   ask(name: string): Promise<Claim | undefined> {
     const token = NAME.exec(name)?.[1] ?? '';
     return new Promise((resolve, reject) => {
-      let said = '';
+      let received = '';
       let isLate = false;
       const connection = connect(this.address(name));
       const timer = setTimeout(() => {
@@ -209,7 +209,7 @@ export class Nearby {
         connection.destroy();
       }, ANSWER_MS);
       connection.setEncoding('utf8').on('data', (text: string) => {
-        said += text;
+        received += text;
       });
       connection.on('error', (error) => {
         const code = errnoOf(error);
@@ -218,7 +218,7 @@ export class Nearby {
       });
       connection.on('close', () => {
         clearTimeout(timer);
-        resolve({ token, ...(said === '' && !isLate ? LEAVING : claimIn(said)) });
+        resolve({ token, ...(received === '' && !isLate ? LEAVING : claimIn(received)) });
       });
     });
   }
@@ -226,10 +226,10 @@ export class Nearby {
 
 const LEAVING = { state: 'leaving', who: 'another process' } as const;
 
-function claimIn(said: string): Omit<Claim, 'token'> {
+function claimIn(received: string): Omit<Claim, 'token'> {
   const unknown = { state: 'unknown', who: 'another process' } as const;
   try {
-    const { state, pid, host } = JSON.parse(said) as Readonly<Record<string, unknown>>;
+    const { state, pid, host } = JSON.parse(received) as Readonly<Record<string, unknown>>;
     if ((state !== 'holds' && state !== 'asks') || typeof pid !== 'number') return unknown;
     return { state, who: host === hostname() ? `process ${pid}` : `process ${pid} on host ${String(host)}` };
   } catch {

@@ -105,14 +105,14 @@ class LocalAuth implements AuthClient {
 
   async userGet({ name }: AuthUserGetRequest, options?: CallOptions): Promise<AuthUserGetResponse> {
     const isOwn = ({ identity }: Rights): boolean => name !== '' && identity?.user === name;
-    const auth = await this.#look(options, (rights) => (isOwn(rights) ? undefined : checkRoot(rights)));
+    const auth = await this.#readAuth(options, (rights) => (isOwn(rights) ? undefined : checkRoot(rights)));
     const user = auth.user(name);
     if (user === undefined) throw new StoreError('AUTH_USER_NOT_FOUND');
     return { header: this.#member.header(), roles: user.roles };
   }
 
   async userList(options?: CallOptions): Promise<AuthUserListResponse> {
-    const auth = await this.#look(options, checkRoot);
+    const auth = await this.#readAuth(options, checkRoot);
     return { header: this.#member.header(), users: auth.userNames() };
   }
 
@@ -142,14 +142,14 @@ class LocalAuth implements AuthClient {
   async roleGet({ role: name }: AuthRoleGetRequest, options?: CallOptions): Promise<AuthRoleGetResponse> {
     const isOwn = ({ auth, identity }: Rights): boolean =>
       auth.user(identity?.user ?? '')?.roles.includes(name) === true;
-    const auth = await this.#look(options, (rights) => (isOwn(rights) ? undefined : checkRoot(rights)));
+    const auth = await this.#readAuth(options, (rights) => (isOwn(rights) ? undefined : checkRoot(rights)));
     const role = auth.role(name);
     if (role === undefined) throw new StoreError('AUTH_ROLE_NOT_FOUND');
     return { header: this.#member.header(), perm: name === ROOT ? [EVERYTHING] : role.keyPermission };
   }
 
   async roleList(options?: CallOptions): Promise<AuthRoleListResponse> {
-    const auth = await this.#look(options, checkRoot);
+    const auth = await this.#readAuth(options, checkRoot);
     return { header: this.#member.header(), roles: auth.roleNames() };
   }
 
@@ -173,7 +173,7 @@ class LocalAuth implements AuthClient {
   }
 
   /** Returns the up-to-date users and roles if the caller passes `check`. */
-  async #look(options: CallOptions | undefined, check: RightsCheck): Promise<AuthStore> {
+  async #readAuth(options: CallOptions | undefined, check: RightsCheck): Promise<AuthStore> {
     await this.#member.readBarrier(this.#begin(options));
     await this.#authorize(options, check);
     return this.#member.machine.auth;

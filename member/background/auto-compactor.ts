@@ -34,29 +34,29 @@ const LOOKS_PER_INTERVAL = 10;
  */
 export class PeriodicCompactor implements AutoCompactor {
   readonly #intervalMs: number;
-  readonly #lookMs: number;
+  readonly #checkMs: number;
   readonly #maxNoted: number;
   /** The first compaction waits for a whole retention, later ones for the interval. */
   #waitMs: number;
   #noted: number[] = [];
-  #nextLookMs: number | undefined;
+  #nextCheckMs: number | undefined;
   #lastRevision = 0;
   #lastMs = 0;
 
   constructor(retentionMs: number) {
     this.#intervalMs = Math.min(retentionMs, HOUR_MS);
-    this.#lookMs = this.#intervalMs / LOOKS_PER_INTERVAL;
-    this.#maxNoted = Math.floor(retentionMs / this.#lookMs) + 1;
+    this.#checkMs = this.#intervalMs / LOOKS_PER_INTERVAL;
+    this.#maxNoted = Math.floor(retentionMs / this.#checkMs) + 1;
     this.#waitMs = retentionMs;
   }
 
   tick(nowMs: number, { revision, isLeader }: CompactionView): number | undefined {
-    if (this.#nextLookMs === undefined) {
+    if (this.#nextCheckMs === undefined) {
       this.#lastMs = nowMs;
       this.#note(revision, nowMs);
       return undefined;
     }
-    if (nowMs < this.#nextLookMs) return undefined;
+    if (nowMs < this.#nextCheckMs) return undefined;
     const [oldest = 0] = this.#noted;
     this.#note(revision, nowMs);
     const isDue = oldest !== this.#lastRevision && nowMs - this.#lastMs >= this.#waitMs;
@@ -71,18 +71,18 @@ export class PeriodicCompactor implements AutoCompactor {
   }
 
   #note(revision: number, nowMs: number): void {
-    this.#nextLookMs = nowMs + this.#lookMs;
+    this.#nextCheckMs = nowMs + this.#checkMs;
     this.#noted.push(revision);
     if (this.#noted.length > this.#maxNoted) this.#noted.shift();
   }
 }
 
-const REVISION_LOOK_MS = 300_000;
+const REVISION_CHECK_MS = 300_000;
 
 /** Retains the last `retention` revisions, checking every five minutes. Source: etcd api/v3compactor/revision.go. */
 export class RevisionCompactor implements AutoCompactor {
   readonly #retention: number;
-  #nextLookMs: number | undefined;
+  #nextCheckMs: number | undefined;
   #lastRevision = 0;
 
   constructor(retention: number) {
@@ -90,9 +90,9 @@ export class RevisionCompactor implements AutoCompactor {
   }
 
   tick(nowMs: number, { revision, isLeader }: CompactionView): number | undefined {
-    const nextMs = this.#nextLookMs;
+    const nextMs = this.#nextCheckMs;
     if (nextMs !== undefined && nowMs < nextMs) return undefined;
-    this.#nextLookMs = nowMs + REVISION_LOOK_MS;
+    this.#nextCheckMs = nowMs + REVISION_CHECK_MS;
     if (nextMs === undefined || !isLeader) return undefined;
     const wanted = revision - this.#retention;
     return wanted > 0 && wanted !== this.#lastRevision ? wanted : undefined;

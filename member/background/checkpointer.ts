@@ -55,14 +55,14 @@ export class Checkpointer {
     }
     if (this.#laterBytes < Math.max(limits.checkpointEveryBytes, indexBytesOf(machine.memory()))) return;
     this.#isSaving = true;
-    void this.#inTurn(() => this.#save(MEMBER_LIMITS.checkpointPauseMs)).finally(() => {
+    void this.#serially(() => this.#save(MEMBER_LIMITS.checkpointPauseMs)).finally(() => {
       this.#isSaving = false;
     });
   }
 
   /** Resolves when rows up to `revision` may be deleted from the backend. Errors: DiskError. */
   beforeSweep(revision: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#saved === undefined || this.#saved.revision >= revision) return;
       if (this.#isWorthwhile && (await this.#save(MEMBER_LIMITS.checkpointPauseMs))) return;
       await removeCheckpoint(this.#member.io.disk, this.#member.config.dataDir);
@@ -76,13 +76,13 @@ export class Checkpointer {
     if (this.#isDamaged) return;
     this.#isDamaged = true;
     const { io, config } = this.#member;
-    void this.#inTurn(() => removeCheckpoint(io.disk, config.dataDir)).catch(() => undefined);
+    void this.#serially(() => removeCheckpoint(io.disk, config.dataDir)).catch(() => undefined);
   }
 
   /** Makes the next start distrust the backend. From the other rows, it could not detect that one is missing. */
   rowMissing(reason: string): void {
     const { io, config } = this.#member;
-    if (!this.#isDamaged) void this.#inTurn(() => markDamaged(io.disk, config, reason)).catch(() => undefined);
+    if (!this.#isDamaged) void this.#serially(() => markDamaged(io.disk, config, reason)).catch(() => undefined);
   }
 
   /** Lets the backend of a stopping member catch up for a checkpoint. `isDriven` resolves when no more entries come. */
@@ -96,7 +96,7 @@ export class Checkpointer {
 
   /** Resolves when nothing is being written. With `saves`, it saves the index of the stopped replica if that is worthwhile. */
   stop({ saves }: { readonly saves: boolean }): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const { machine, replica } = this.#member;
       const isCurrent =
         this.#saved?.applied === machine.applied && this.#saved.backendNumber === this.#opened.backends.number;
@@ -110,7 +110,7 @@ export class Checkpointer {
     return keys >= this.#member.limits.checkpointKeys || liveBytes >= MEMBER_LIMITS.checkpointStopBytes;
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #serially<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch(() => undefined);
     return done;

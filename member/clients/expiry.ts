@@ -46,10 +46,10 @@ export class Expiry<Wait extends Expiring> {
     const { clock } = this.#options;
     this.#cancelTimer();
     this.#armedMs = atMs;
-    this.#cancelTimer = clock.after(Math.max(0, atMs - clock.nowMs()), () => this.#look());
+    this.#cancelTimer = clock.after(Math.max(0, atMs - clock.nowMs()), () => this.#check());
   }
 
-  #look(): void {
+  #check(): void {
     const { clock, waits, expire } = this.#options;
     const nowMs = clock.nowMs();
     this.#armedMs = Number.POSITIVE_INFINITY;

@@ -6,16 +6,16 @@ import {
   SUCCESSION_LIMITS,
   type Succession,
 } from '../../base/quorum-period.ts';
-import type { PeerHello, PeerStanding } from '../../proto/gen/peer.ts';
+import type { PeerHello, PeerStatus } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { Founding } from '../start/founding.ts';
 import { foundersToWire, UNRECORDED } from '../start/founding-record.ts';
 import { type Lineage, lineageFromWire, lineageToWire, mergeLineage, withOutlived } from './lineage.ts';
-import { type Sighting, sightingOf } from './relation.ts';
+import { type Observation, observationOf } from './relation.ts';
 
-/** The fields with which a member describes its cluster in a hello or a standing. */
+/** The fields with which a member describes its cluster in a hello or a status. */
 export type Descent = Pick<PeerHello, 'lineage' | 'quorum'>;
 
 /** Keeps a running member's lineage, and the period in which its cluster has had a quorum. */
@@ -23,7 +23,7 @@ export class LineageKeeper {
   readonly #member: LocalMember;
   readonly #founding: Founding;
   readonly #period: QuorumPeriod;
-  #callers: readonly Sighting[] = [];
+  #callers: readonly Observation[] = [];
 
   constructor(member: LocalMember, founding: Founding) {
     this.#member = member;
@@ -46,14 +46,14 @@ export class LineageKeeper {
   }
 
   /** The response to a declared member that asks how this one stands. */
-  get standing(): PeerStanding {
+  get status(): PeerStatus {
     const { clusterId, id, leader, machine } = this.#member;
     const { record, isFounded } = this.#founding;
     const { term, lastIndex } = this.#member.raftStatus();
     // Restored members skip the founding protocol. A joining member's log begins empty, and a founder's at index 1.
     const isJustRestored = record.incarnation === UNRECORDED && term <= 1 && lastIndex === 1;
     return {
-      isBlank: !isFounded || isJustRestored,
+      isEmpty: !isFounded || isJustRestored,
       clusterId,
       memberId: id,
       displacedId: 0n,
@@ -108,15 +108,15 @@ export class LineageKeeper {
     return false;
   }
 
-  /** Remembers the standing of a member that has asked for this one's. This one may not know its address. */
-  noteCaller(standing: PeerStanding): void {
+  /** Remembers the status of a member that has asked for this one's. This one may not know its address. */
+  noteCaller(status: PeerStatus): void {
     const { io, config } = this.#member;
-    const caller = config.isDeclared === true ? sightingOf(standing, io.clock.wallMs()) : undefined;
+    const caller = config.isDeclared === true ? observationOf(status, io.clock.wallMs()) : undefined;
     if (caller !== undefined) this.#callers = [...this.#callers, caller].slice(-MEMBER_LIMITS.rememberedCallers);
   }
 
   /** Returns and forgets the callers. */
-  takeCallers(): readonly Sighting[] {
+  takeCallers(): readonly Observation[] {
     const callers = this.#callers;
     this.#callers = [];
     return callers;

@@ -1,20 +1,20 @@
 /** Compares the clusters of two members. It has no I/O; docs/reference/declared-members.md has the same rules. */
 
-import type { PeerStanding } from '../../proto/gen/peer.ts';
+import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { hasLaterFork, type Lineage, lineageFromWire } from './lineage.ts';
 
 /** A member with data, as it was seen at a time of this machine's wall clock. */
-export interface Sighting {
-  readonly standing: PeerStanding;
+export interface Observation {
+  readonly status: PeerStatus;
   readonly lineage: Lineage;
   readonly wallMs: number;
 }
 
-/** Returns undefined for a process that is blank, has unusable data, or has not received its cluster's state yet. */
-export function sightingOf(standing: PeerStanding, wallMs: number): Sighting | undefined {
-  if (standing.isBlank || memberIdOf(standing) === 0n || standing.members.length === 0) return undefined;
-  return { standing, lineage: lineageFromWire(standing.lineage, wallMs), wallMs };
+/** Returns undefined for a process that is empty, has unusable data, or has not received its cluster's state yet. */
+export function observationOf(status: PeerStatus, wallMs: number): Observation | undefined {
+  if (status.isEmpty || memberIdOf(status) === 0n || status.members.length === 0) return undefined;
+  return { status, lineage: lineageFromWire(status.lineage, wallMs), wallMs };
 }
 
 /**
@@ -24,13 +24,13 @@ export function sightingOf(standing: PeerStanding, wallMs: number): Sighting | u
 export type Relation = 'same' | 'successor' | 'predecessor' | 'older' | 'newer';
 
 /** Returns the relation of `other` to `own`. Both members get mirrored results. */
-export function relate(own: Sighting, other: Sighting): Relation {
+export function relate(own: Observation, other: Observation): Relation {
   const [ours, theirs] = [own.lineage, other.lineage];
   const isLater = (time: 'originMs' | 'beganMs'): boolean =>
     Math.abs(theirs[time] - ours[time]) < MEMBER_LIMITS.sameTimeMs
       ? generationOf(other) > generationOf(own)
       : theirs[time] > ours[time];
-  if (hasSameOrigin(own.standing, other.standing)) {
+  if (hasSameOrigin(own.status, other.status)) {
     // A forced cluster has removed all other members, and IDs are never used again.
     if (ours.forks.at(-1)?.id === theirs.forks.at(-1)?.id || (lists(own, other) && lists(other, own))) return 'same';
     if (hasLaterFork(theirs, ours)) return 'successor';
@@ -40,27 +40,27 @@ export function relate(own: Sighting, other: Sighting): Relation {
 }
 
 /** Returns the ID of a member's cluster. Unlike the cluster ID, it changes with each founding and each fork. */
-export const generationOf = ({ standing, lineage }: Sighting): bigint => lineage.forks.at(-1)?.id ?? originOf(standing);
+export const generationOf = ({ status, lineage }: Observation): bigint => lineage.forks.at(-1)?.id ?? originOf(status);
 
 /** Returns the last revision that two clusters have in common, or undefined if they have no common origin. */
-export function commonRevision(a: Sighting, b: Sighting): number | undefined {
-  const firstOwnFork = ({ lineage }: Sighting, other: Sighting): readonly number[] =>
+export function commonRevision(a: Observation, b: Observation): number | undefined {
+  const firstOwnFork = ({ lineage }: Observation, other: Observation): readonly number[] =>
     lineage.forks.flatMap(({ id, revision }) => (other.lineage.forks.some((fork) => fork.id === id) ? [] : revision));
   const revisions = [...firstOwnFork(a, b), ...firstOwnFork(b, a)];
-  return hasSameOrigin(a.standing, b.standing) && revisions.length > 0 ? Math.min(...revisions) : undefined;
+  return hasSameOrigin(a.status, b.status) && revisions.length > 0 ? Math.min(...revisions) : undefined;
 }
 
-const memberIdOf = ({ memberId, displacedId }: PeerStanding): bigint => memberId || displacedId;
+const memberIdOf = ({ memberId, displacedId }: PeerStatus): bigint => memberId || displacedId;
 
-const lists = ({ standing }: Sighting, other: Sighting): boolean =>
-  standing.members.some(({ ID }) => ID === memberIdOf(other.standing));
+const lists = ({ status }: Observation, other: Observation): boolean =>
+  status.members.some(({ ID }) => ID === memberIdOf(other.status));
 
-const originOf = ({ clusterId, founders }: PeerStanding): bigint =>
+const originOf = ({ clusterId, founders }: PeerStatus): bigint =>
   founders.reduce((id, { directory }) => id ^ directory, clusterId);
 
 /** A member that has joined with a release before founding records knows no founders, but is not one of them either. */
-function hasSameOrigin(a: PeerStanding, b: PeerStanding): boolean {
-  const hasJoined = (joiner: PeerStanding, { founders }: PeerStanding): boolean =>
+function hasSameOrigin(a: PeerStatus, b: PeerStatus): boolean {
+  const hasJoined = (joiner: PeerStatus, { founders }: PeerStatus): boolean =>
     joiner.founders.length === 0 && founders.every(({ member }) => member !== memberIdOf(joiner));
   return a.clusterId === b.clusterId && (originOf(a) === originOf(b) || hasJoined(a, b) || hasJoined(b, a));
 }

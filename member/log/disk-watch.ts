@@ -82,13 +82,13 @@ export class SlowDisk {
 
   tick(): void {
     const { clock, watch, stepDown } = this.#options;
-    this.#look();
+    this.#check();
     if (!this.#isSlow || clock.nowMs() < this.#restUntilMs || !this.#hasSuccessor()) return;
     this.#restUntilMs = clock.nowMs() + MEMBER_LIMITS.slowDiskRestElectionTimeouts * this.#options.electionMs;
     stepDown(watch.writeMs);
   }
 
-  #look(): void {
+  #check(): void {
     const { watch, electionMs } = this.#options;
     const { stalledDiskShare, slowDiskShare, goodDiskShare } = MEMBER_LIMITS;
     const { waitedMs, averageMs } = watch;

@@ -44,7 +44,7 @@ const REMOVED = 'a member that was removed';
 const JOINING_CALLS: ReadonlySet<PeerQuestion['case']> = new Set([
   'memberList',
   'founding',
-  'standing',
+  'peerStatus',
   'memberAdd',
   'memberRemove',
   'moveLeader',

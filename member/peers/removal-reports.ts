@@ -12,16 +12,16 @@ import { pause } from '../clients/deadline.ts';
 import type { LineageKeeper } from '../lineage/keeper.ts';
 import { lineageFromWire } from '../lineage/lineage.ts';
 import type { LocalMember } from '../local-member.ts';
-import { hasSeceded, markSeceded } from '../start/removed.ts';
+import { hasSplitOff, markSplitOff } from '../start/removed.ts';
 
 interface Parts {
   readonly keeper: LineageKeeper;
   readonly onRemoved: () => void;
   /** Called once for a peer whose report the member rejects. */
-  readonly onSeceded: (peer: MemberId) => void;
+  readonly onSplitOff: (peer: MemberId) => void;
 }
 
-type Verdict = 'removed' | 'seceded' | 'undecided';
+type Verdict = 'removed' | 'split-off' | 'undecided';
 
 /** The cluster that a peer has forced. Releases before 0.7.0 do not say that they have, so it may also be none. */
 interface Fork {
@@ -44,8 +44,8 @@ export class RemovalReports {
   }
 
   /** The peers that run as another cluster. */
-  get seceded(): readonly MemberId[] {
-    return [...this.#reports].flatMap(([peer, verdict]) => (verdict === 'seceded' ? peer : []));
+  get splitOff(): readonly MemberId[] {
+    return [...this.#reports].flatMap(([peer, verdict]) => (verdict === 'split-off' ? peer : []));
   }
 
   /** Reports whether a message must be dropped, so that a majority that returns does not become a second cluster. */
@@ -69,7 +69,7 @@ export class RemovalReports {
         this.#reports.set(peer, verdict);
         if (verdict === 'removed') return this.#parts.onRemoved();
         this.#abstainsFor.delete(peer);
-        if (verdict === 'seceded') this.#parts.onSeceded(peer);
+        if (verdict === 'split-off') this.#parts.onSplitOff(peer);
       });
   }
 
@@ -84,14 +84,14 @@ export class RemovalReports {
   async #judge(peer: MemberId, fork: Fork): Promise<Verdict> {
     const { config, machine } = this.#member;
     if (config.isOtherCluster === undefined) {
-      if (this.#canHaveQuorum() && (await this.#continuesBeside(peer, fork))) return 'seceded';
+      if (this.#canHaveQuorum() && (await this.#continuesBeside(peer, fork))) return 'split-off';
       // A removed member would rejoin by itself. This one keeps its data, and its supervisor stops it.
       return fork.id !== undefined && config.isDeclared === true ? 'undecided' : 'removed';
     }
     if (!this.#canHaveQuorum()) return 'removed';
     const clientUrls = machine.members().find(({ ID }) => ID === peer)?.clientURLs ?? [];
-    if (clientUrls.length > 0 && (await config.isOtherCluster(clientUrls))) return 'seceded';
-    return (await this.#parts.keeper.confirmQuorum()) ? 'seceded' : 'removed';
+    if (clientUrls.length > 0 && (await config.isOtherCluster(clientUrls))) return 'split-off';
+    return (await this.#parts.keeper.confirmQuorum()) ? 'split-off' : 'removed';
   }
 
   /** Reports whether a quorum is left without the reporters. A member that has no state yet belongs to none. */
@@ -111,14 +111,14 @@ export class RemovalReports {
     const mustStop = (): boolean => !hasOutlived() && keeper.judge(beganMs) === 'stop';
     const wasRunning = !mustStop();
     if (!wasRunning) this.#abstainsFor.add(peer);
-    if (hasOutlived() || (await hasSeceded(io.disk, config.dataDir, peer))) return true;
+    if (hasOutlived() || (await hasSplitOff(io.disk, config.dataDir, peer))) return true;
     // Members that start together can finish an election before the report arrives. That leader stops first.
     if (!wasRunning && member.isLeader) return false;
     // The peers of a member that has just started may know better.
     if (!wasRunning) await pause(io.clock, 2 * times.electionMs);
     if ((id !== undefined && mustStop()) || !(await keeper.confirmQuorum())) return false;
     if (id !== undefined) await keeper.outlive(id);
-    await markSeceded(io.disk, config.dataDir, peer);
+    await markSplitOff(io.disk, config.dataDir, peer);
     return true;
   }
 }

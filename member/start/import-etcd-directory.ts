@@ -65,16 +65,16 @@ export async function inspectEtcdDirectory(disk: Disk, from: EtcdDirectory): Pro
   const path = databaseOf(from.dataDir);
   if (!(await disk.exists(path)))
     throw new StoreError('INTERNAL', `${from.dataDir} is not an etcd data directory: it has no member/snap/db`);
-  const before = await lookAt(disk, path);
+  const before = await inspectDatabase(disk, path);
   const confirm = async (): Promise<void> => {
-    const { digest } = await lookAt(disk, path);
+    const { digest } = await inspectDatabase(disk, path);
     if (!digest.equals(before.digest))
       throw new StoreError('INTERNAL', `${path} was changed while it was read: stop etcd, then import again`);
   };
   return { ...before, laterEntries: await countLaterEntries(disk, from, before.applied), confirm };
 }
 
-async function lookAt(disk: Disk, path: string): Promise<Database> {
+async function inspectDatabase(disk: Disk, path: string): Promise<Database> {
   const file = await disk.open(path, 'read');
   try {
     await assertEtcdFile(file);

@@ -37,14 +37,14 @@ export async function assertNotRemoved(disk: Disk, dataDir: string): Promise<voi
 }
 
 /** Records that the cluster has continued without a peer that forced a new one. Errors: DiskError. */
-export const markSeceded = (disk: Disk, dataDir: string, peer: bigint): Promise<void> =>
-  disk.writeFileAtomically(secededPathOf(dataDir, peer), utf8Bytes('seceded\n'));
+export const markSplitOff = (disk: Disk, dataDir: string, peer: bigint): Promise<void> =>
+  disk.writeFileAtomically(splitOffPathOf(dataDir, peer), utf8Bytes('seceded\n'));
 
-/** Reports whether `markSeceded` was called for a peer. Errors: DiskError. */
-export const hasSeceded = (disk: Disk, dataDir: string, peer: bigint): Promise<boolean> =>
-  disk.exists(secededPathOf(dataDir, peer));
+/** Reports whether `markSplitOff` was called for a peer. Errors: DiskError. */
+export const hasSplitOff = (disk: Disk, dataDir: string, peer: bigint): Promise<boolean> =>
+  disk.exists(splitOffPathOf(dataDir, peer));
 
-const secededPathOf = (dataDir: string, peer: bigint): string => `${dataDir}/SECEDED.${peer.toString(16)}`;
+const splitOffPathOf = (dataDir: string, peer: bigint): string => `${dataDir}/SECEDED.${peer.toString(16)}`;
 
 function pathOf(dataDir: string): string {
   return `${dataDir}/REMOVED`;

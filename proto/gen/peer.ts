@@ -1383,7 +1383,7 @@ export interface PeerCall {
     | { readonly case: 'proposeAll'; readonly proposeAll: PeerProposeAll }
     | { readonly case: 'founding'; readonly founding: PeerFounding }
     | { readonly case: 'leaseRenewals'; readonly leaseRenewals: PeerLeaseRenewals }
-    | { readonly case: 'standing'; readonly standing: PeerStandingRequest }
+    | { readonly case: 'peerStatus'; readonly peerStatus: PeerStatusRequest }
     | { readonly case: 'memberAdd'; readonly memberAdd: MemberAddRequest }
     | { readonly case: 'memberRemove'; readonly memberRemove: MemberRemoveRequest }
     | { readonly case: 'moveLeader'; readonly moveLeader: MoveLeaderRequest }
@@ -1471,9 +1471,9 @@ export function writePeerCall(w: Writer, m: PeerCall): void {
       w.close(start);
       break;
     }
-    case 'standing': {
+    case 'peerStatus': {
       const start = w.open(114);
-      writePeerStandingRequest(w, m.call.standing);
+      writePeerStatusRequest(w, m.call.peerStatus);
       w.close(start);
       break;
     }
@@ -1581,7 +1581,7 @@ export function readPeerCall(r: Reader): PeerCall {
       }
       case 114: {
         const outer = r.enter();
-        call = { case: 'standing', standing: readPeerStandingRequest(r) };
+        call = { case: 'peerStatus', peerStatus: readPeerStatusRequest(r) };
         r.leave(outer);
         break;
       }
@@ -1626,7 +1626,7 @@ export interface PeerAnswer {
     | { readonly case: 'proposeAll'; readonly proposeAll: PeerProposedAll }
     | { readonly case: 'founding'; readonly founding: PeerFounding }
     | { readonly case: 'leaseRenewals'; readonly leaseRenewals: PeerLeasesRenewed }
-    | { readonly case: 'standing'; readonly standing: PeerStanding }
+    | { readonly case: 'peerStatus'; readonly peerStatus: PeerStatus }
     | { readonly case: 'memberAdd'; readonly memberAdd: MemberAddResponse }
     | { readonly case: 'memberRemove'; readonly memberRemove: MemberRemoveResponse }
     | { readonly case: 'moveLeader'; readonly moveLeader: MoveLeaderResponse }
@@ -1720,9 +1720,9 @@ export function writePeerAnswer(w: Writer, m: PeerAnswer): void {
       w.close(start);
       break;
     }
-    case 'standing': {
+    case 'peerStatus': {
       const start = w.open(122);
-      writePeerStanding(w, m.result.standing);
+      writePeerStatus(w, m.result.peerStatus);
       w.close(start);
       break;
     }
@@ -1836,7 +1836,7 @@ export function readPeerAnswer(r: Reader): PeerAnswer {
       }
       case 122: {
         const outer = r.enter();
-        result = { case: 'standing', standing: readPeerStanding(r) };
+        result = { case: 'peerStatus', peerStatus: readPeerStatus(r) };
         r.leave(outer);
         break;
       }
@@ -2363,43 +2363,43 @@ export function readPeerFounder(r: Reader): PeerFounder {
   return { member, directory };
 }
 
-export interface PeerStandingRequest {
-  readonly caller: PeerStanding | undefined;
+export interface PeerStatusRequest {
+  readonly caller: PeerStatus | undefined;
 }
-export const EMPTY_PEER_STANDING_REQUEST: PeerStandingRequest = { caller: undefined };
-export function encodePeerStandingRequest(message: PeerStandingRequest): Uint8Array {
-  return encode(message, writePeerStandingRequest);
+export const EMPTY_PEER_STATUS_REQUEST: PeerStatusRequest = { caller: undefined };
+export function encodePeerStatusRequest(message: PeerStatusRequest): Uint8Array {
+  return encode(message, writePeerStatusRequest);
 }
-export function decodePeerStandingRequest(bytes: Uint8Array): PeerStandingRequest {
-  return decode(bytes, readPeerStandingRequest);
+export function decodePeerStatusRequest(bytes: Uint8Array): PeerStatusRequest {
+  return decode(bytes, readPeerStatusRequest);
 }
-export function writePeerStandingRequest(w: Writer, m: PeerStandingRequest): void {
+export function writePeerStatusRequest(w: Writer, m: PeerStatusRequest): void {
   if (m.caller !== undefined) {
     const start = w.open(10);
-    writePeerStanding(w, m.caller);
+    writePeerStatus(w, m.caller);
     w.close(start);
   }
 }
-const KNOWN_PEER_STANDING_REQUEST: ReadonlySet<number> = new Set([1]);
-export function readPeerStandingRequest(r: Reader): PeerStandingRequest {
-  let caller: PeerStanding | undefined;
+const KNOWN_PEER_STATUS_REQUEST: ReadonlySet<number> = new Set([1]);
+export function readPeerStatusRequest(r: Reader): PeerStatusRequest {
+  let caller: PeerStatus | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
         const outer = r.enter();
-        caller = readPeerStanding(r);
+        caller = readPeerStatus(r);
         r.leave(outer);
         break;
       }
       default:
-        r.skip(tag, 'PeerStandingRequest', KNOWN_PEER_STANDING_REQUEST);
+        r.skip(tag, 'PeerStatusRequest', KNOWN_PEER_STATUS_REQUEST);
     }
   }
   return { caller };
 }
 
-export interface PeerStanding {
-  readonly isBlank: boolean;
+export interface PeerStatus {
+  readonly isEmpty: boolean;
   readonly clusterId: bigint;
   readonly members: readonly Member[];
   readonly memberId: bigint;
@@ -2409,15 +2409,15 @@ export interface PeerStanding {
   readonly lineage: PeerLineage | undefined;
   readonly displacedId: bigint;
 }
-export const EMPTY_PEER_STANDING: PeerStanding = { isBlank: false, clusterId: 0n, members: [], memberId: 0n, leader: 0n, quorum: undefined, founders: [], lineage: undefined, displacedId: 0n };
-export function encodePeerStanding(message: PeerStanding): Uint8Array {
-  return encode(message, writePeerStanding);
+export const EMPTY_PEER_STATUS: PeerStatus = { isEmpty: false, clusterId: 0n, members: [], memberId: 0n, leader: 0n, quorum: undefined, founders: [], lineage: undefined, displacedId: 0n };
+export function encodePeerStatus(message: PeerStatus): Uint8Array {
+  return encode(message, writePeerStatus);
 }
-export function decodePeerStanding(bytes: Uint8Array): PeerStanding {
-  return decode(bytes, readPeerStanding);
+export function decodePeerStatus(bytes: Uint8Array): PeerStatus {
+  return decode(bytes, readPeerStatus);
 }
-export function writePeerStanding(w: Writer, m: PeerStanding): void {
-  if (m.isBlank) w.bool(8, m.isBlank);
+export function writePeerStatus(w: Writer, m: PeerStatus): void {
+  if (m.isEmpty) w.bool(8, m.isEmpty);
   if (m.clusterId !== 0n) w.bigint(16, m.clusterId);
   for (const item of m.members) {
     const start = w.open(26);
@@ -2443,9 +2443,9 @@ export function writePeerStanding(w: Writer, m: PeerStanding): void {
   }
   if (m.displacedId !== 0n) w.bigint(72, m.displacedId);
 }
-const KNOWN_PEER_STANDING: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 8, 6, 7, 9]);
-export function readPeerStanding(r: Reader): PeerStanding {
-  let isBlank = false;
+const KNOWN_PEER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 8, 6, 7, 9]);
+export function readPeerStatus(r: Reader): PeerStatus {
+  let isEmpty = false;
   let clusterId = 0n;
   const members: Member[] = [];
   let memberId = 0n;
@@ -2457,7 +2457,7 @@ export function readPeerStanding(r: Reader): PeerStanding {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
-        isBlank = r.bool();
+        isEmpty = r.bool();
         break;
       case 16:
         clusterId = r.uint64Big();
@@ -2496,10 +2496,10 @@ export function readPeerStanding(r: Reader): PeerStanding {
         displacedId = r.uint64Big();
         break;
       default:
-        r.skip(tag, 'PeerStanding', KNOWN_PEER_STANDING);
+        r.skip(tag, 'PeerStatus', KNOWN_PEER_STATUS);
     }
   }
-  return { isBlank, clusterId, members, memberId, leader, quorum, founders, lineage, displacedId };
+  return { isEmpty, clusterId, members, memberId, leader, quorum, founders, lineage, displacedId };
 }
 
 export interface PeerMemberStatusRequest {}

@@ -63,7 +63,7 @@ export function compareCredentials(
     if (differ.length > 0) logger.warn({ other: other.server, differ }, warningText(differ));
     return differ.length === 0;
   };
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key, serializable: isRecorded }, CALL);
     const [found] = kvs.map(decodeKeyValue);
     if (isRecorded && (found?.modRevision ?? 0) <= seenRevision) return;
@@ -79,10 +79,10 @@ export function compareCredentials(
     }
     isRecorded = true;
   };
-  const tryLook = (): void =>
-    void look().catch((error: unknown) => logger.debug({ err: error }, 'cannot compare credentials'));
-  tryLook();
-  const timer = setInterval(tryLook, everyMs).unref();
+  const tryCheck = (): void =>
+    void check().catch((error: unknown) => logger.debug({ err: error }, 'cannot compare credentials'));
+  tryCheck();
+  const timer = setInterval(tryCheck, everyMs).unref();
   return () => clearInterval(timer);
 }
 

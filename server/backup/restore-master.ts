@@ -28,7 +28,7 @@ interface RestoreCommand {
 }
 
 /**
- * Fills a blank directory from the archive, as --restore asks. A later start with the same command line keeps its data.
+ * Fills an empty directory from the archive, as --restore asks. A later start with the same flags keeps its data.
  * Another point replaces one on which no master has started. Errors: UsageError, ArchiveError, DiskError.
  */
 export async function restoreMaster(

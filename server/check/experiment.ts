@@ -10,14 +10,14 @@ import { CHECK_LIMITS } from './limits.ts';
 import { type PodPlan, podManifest, SERVICE_MANIFEST } from './manifests.ts';
 import type { CheckOptions, Dns, Observations, Probe, Trial } from './model.ts';
 import { canRun, podProbes, type Server, serviceProbes } from './plan.ts';
-import { PodPoller, type Sighting } from './pods.ts';
+import { type PodObservation, PodPoller } from './pods.ts';
 import { clientScript, GREETING, parseResults, serverScript } from './scripts.ts';
 import { readApiProbes, readDns } from './survey.ts';
 
 export interface RunOptions extends CheckOptions {
   readonly signal: AbortSignal;
   /** Called with each line of progress. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** Returns the longest time of a run, which waits for a server, its replacement, DNS, a client and its calls. */
@@ -55,7 +55,7 @@ export class Experiment {
     seen.dns = dns;
     const lookups: readonly Probe[] = dns.state === 'up' ? [{ kind: 'dns', address: '' }, ...dns.servers] : [];
     const common = [...lookups, ...(await readApiProbes(this.#api.read))];
-    this.#options.say('calling Pods, a Service, DNS and the API');
+    this.#options.print('calling Pods, a Service, DNS and the API');
     const clients = servers.map((server) => {
       const further = server.trial.isPartner ? [] : [...serviceProbes(server, spec.clusterIPs ?? []), ...common];
       return this.#runClient(server.trial, [...podProbes(server, servers), ...further], spec.clusterIP ?? '');
@@ -90,7 +90,7 @@ export class Experiment {
       const dns = await readDns(this.#api.read, nodes);
       const isFresh = idleMs(dns.state) < this.#patienceMs;
       if (dns.state !== 'starting' && !(dns.state === 'down' && dns.pod !== undefined && isFresh)) return dns;
-      this.#sayOnce('dns', 'waiting for CoreDNS');
+      this.#printOnce('dns', 'waiting for CoreDNS');
       return undefined;
     });
     return settled ?? readDns(this.#api.read, nodes);
@@ -117,7 +117,7 @@ export class Experiment {
     });
   }
 
-  async #runPod({ node }: Trial, plan: Pick<PodPlan, 'role' | 'script' | 'pullPolicy'>): Promise<Sighting> {
+  async #runPod({ node }: Trial, plan: Pick<PodPlan, 'role' | 'script' | 'pullPolicy'>): Promise<PodObservation> {
     const { image, timeoutMs, signal } = this.#options;
     signal.throwIfAborted();
     const manifest = podManifest({ ...plan, node: node.name, image, lifeSeconds: lifeSecondsOf(this.#options) });
@@ -132,7 +132,7 @@ export class Experiment {
           : stage === 'running' || /^ErrImageNeverPull/.test(error ?? ''),
       onError: (error) => {
         const { kind, cause, evidence } = explainKubelet(error, 'pod-failing');
-        this.#sayOnce(kind, `waiting for the Pod on ${node.name}: ${cause} (${evidence})`);
+        this.#printOnce(kind, `waiting for the Pod on ${node.name}: ${cause} (${evidence})`);
       },
     });
   }
@@ -147,8 +147,8 @@ export class Experiment {
     );
   }
 
-  #sayOnce(key: string, line: string): void {
-    if (!this.#reported.has(key)) this.#options.say(line);
+  #printOnce(key: string, line: string): void {
+    if (!this.#reported.has(key)) this.#options.print(line);
     this.#reported.add(key);
   }
 }

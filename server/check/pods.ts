@@ -10,7 +10,7 @@ import { CHECK_LIMITS } from './limits.ts';
 import type { Start } from './model.ts';
 
 /** The last observed state of a Pod of the check. */
-export interface Sighting extends Start {
+export interface PodObservation extends Start {
   readonly pod: Pod;
   readonly hasBegunPull: boolean;
 }
@@ -19,7 +19,7 @@ interface Wait {
   readonly timeoutMs: number;
   /** How long an error may last. */
   readonly patienceMs: number;
-  isDone(sighting: Sighting): boolean;
+  isDone(observation: PodObservation): boolean;
   onError(error: string): void;
 }
 
@@ -44,7 +44,7 @@ export class PodPoller {
   }
 
   /** Waits until a Pod is done, has failed or is stuck. Errors: StatusError; the signal's reason. */
-  async follow(created: Pod, { timeoutMs, patienceMs, isDone, onError }: Wait): Promise<Sighting> {
+  async follow(created: Pod, { timeoutMs, patienceMs, isDone, onError }: Wait): Promise<PodObservation> {
     const { name } = created.metadata;
     const untilMs = nodeClock.nowMs() + timeoutMs;
     const idleMs = createIdleTimer(nodeClock);
@@ -52,14 +52,14 @@ export class PodPoller {
     for (;;) {
       const { pods, events } = await (this.#next ??= this.#list());
       const pod = pods.get(name);
-      if (pod === undefined) return { ...sight(created, []), error: 'another client has deleted the Pod' };
-      const sighting = sight(pod, events.get(name) ?? []);
-      if (isDone(sighting) || pod.status.phase === 'Failed' || nodeClock.nowMs() > untilMs) return sighting;
-      const { error, stage } = sighting;
+      if (pod === undefined) return { ...observe(created, []), error: 'another client has deleted the Pod' };
+      const observation = observe(pod, events.get(name) ?? []);
+      if (isDone(observation) || pod.status.phase === 'Failed' || nodeClock.nowMs() > untilMs) return observation;
+      const { error, stage } = observation;
       if (error !== undefined) onError(error);
       const stuckMs = idleMs(error === undefined ? stage : 'error');
-      if (error !== undefined && stuckMs > patienceMs) return sighting;
-      if ((stage === 'created' || stage === 'assigned') && stuckMs > timeoutMs / 3) return sighting;
+      if (error !== undefined && stuckMs > patienceMs) return observation;
+      if ((stage === 'created' || stage === 'assigned') && stuckMs > timeoutMs / 3) return observation;
     }
   }
 
@@ -76,7 +76,7 @@ export class PodPoller {
   }
 }
 
-function sight(pod: Pod, events: readonly Event[]): Sighting {
+function observe(pod: Pod, events: readonly Event[]): PodObservation {
   const reasons = events.map(({ reason }) => reason);
   return {
     pod,

@@ -40,7 +40,7 @@ export async function runCheck(api: CheckApi, options: Options): Promise<Report>
   const able = real.filter(({ node }) => canRun(node));
   const unable = real.filter(({ node }) => node.health === 'no-network').slice(0, CHECK_LIMITS.examinedNodes);
   if (able.length > 0) {
-    options.say(`starting Pods on ${counted(able.length, 'node')}`);
+    options.print(`starting Pods on ${counted(able.length, 'node')}`);
     const interruption = new ExitError(INTERRUPTED, 'the check was interrupted');
     await interruptibly(interruption, (signal) => runInNamespace(api, seen, { ...options, signal }));
   }

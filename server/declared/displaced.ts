@@ -1,9 +1,9 @@
 import { sleep } from '../../io/timers.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { lineageToWire } from '../../member/lineage/lineage.ts';
-import type { Sighting } from '../../member/lineage/relation.ts';
+import type { Observation } from '../../member/lineage/relation.ts';
 import { lockDirectories } from '../../member/start/data-directory.ts';
-import type { PeerStanding } from '../../proto/gen/peer.ts';
+import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { readIdentity } from './directory.ts';
 import {
   type Displacement,
@@ -32,27 +32,27 @@ export async function waitWhileDisplaced(found: Displacement, options: Displaced
   try {
     // Release 0.6.0 leaves the record in place when it joins under a new ID.
     const identity = await readIdentity(io.disk, config).catch(() => undefined);
-    if (identity !== undefined && identity.memberId !== own.standing.memberId)
+    if (identity !== undefined && identity.memberId !== own.status.memberId)
       return await dropDisplacement(io.disk, config.dataDir);
-    closeListener = await listenWhileWaiting(config, io, () => standingOf(own, io.clock.wallMs()));
-    for (let { rival } = found; !signal.aborted; await sleep(io.clock, DECLARED_LIMITS.rivalsMs, signal)) {
+    closeListener = await listenWhileWaiting(config, io, () => displacedStatusOf(own, io.clock.wallMs()));
+    for (let { foreign } = found; !signal.aborted; await sleep(io.clock, DECLARED_LIMITS.surveyMs, signal)) {
       const { initialCluster } = current();
-      const listed = [...rival.standing.members, ...own.standing.members].map(asDeclared);
+      const listed = [...foreign.status.members, ...own.status.members].map(asDeclared);
       const others = including(initialCluster, listed).filter(
         ({ peerUrls }) => !peerUrls.some((url) => config.advertisePeerUrls.includes(url)),
       );
       const peers = await survey(io, others);
-      const prevailing = findPrevailing({ own, rival }, peers);
+      const prevailing = findPrevailing({ own, foreign }, peers);
       if (prevailing === undefined) {
         logger.warn({}, 'the other cluster has gone or given way; starting with the data of this member');
         return await dropDisplacement(io.disk, config.dataDir);
       }
-      if (urlsOf(prevailing) !== urlsOf(rival))
-        await keepDisplacement(io.disk, config.dataDir, { own, rival: prevailing });
-      rival = prevailing;
+      if (urlsOf(prevailing) !== urlsOf(foreign))
+        await keepDisplacement(io.disk, config.dataDir, { own, foreign: prevailing });
+      foreign = prevailing;
       onWaiting(
         describeDisplaced(
-          { own, rival },
+          { own, foreign },
           peers,
           initialCluster.map(({ name }) => name),
         ),
@@ -64,13 +64,13 @@ export async function waitWhileDisplaced(found: Displacement, options: Displaced
   }
 }
 
-const standingOf = ({ standing, lineage }: Sighting, wallMs: number): PeerStanding => ({
-  ...standing,
+const displacedStatusOf = ({ status, lineage }: Observation, wallMs: number): PeerStatus => ({
+  ...status,
   memberId: 0n,
-  displacedId: standing.memberId,
+  displacedId: status.memberId,
   leader: 0n,
   quorum: undefined,
   lineage: lineageToWire(lineage, wallMs),
 });
 
-const urlsOf = ({ standing }: Sighting): string => standing.members.flatMap(({ peerURLs }) => peerURLs).join();
+const urlsOf = ({ status }: Observation): string => status.members.flatMap(({ peerURLs }) => peerURLs).join();

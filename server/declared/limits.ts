@@ -13,7 +13,7 @@ export const DECLARED_LIMITS = {
   /** The interval at which a running member without a leader asks whether its quorum can return. */
   quorumMs: 5000,
   /** The interval at which a running member rereads its declaration, and asks the members that are not connected. */
-  rivalsMs: 2000,
+  surveyMs: 2000,
   /** The interval at which the leader checks that the archive still has its note of an unused request to restore. */
   renewNoteMs: 3_600_000,
   /** The interval at which an unchanged reason to wait is logged. */

@@ -2,27 +2,27 @@ import { StoreError } from '../../base/store-error.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { serveConnection } from '../../member/peers/acceptor.ts';
 import { joiningIdentity } from '../../member/peers/hello.ts';
-import { EMPTY_PEER_STANDING, type PeerStanding } from '../../proto/gen/peer.ts';
+import { EMPTY_PEER_STATUS, type PeerStatus } from '../../proto/gen/peer.ts';
 import type { PeerIo } from './peers.ts';
 
 const ignore = (): void => undefined;
 
 /**
- * Reports a waiting member's standing on its peer addresses, and rejects the members that look for its old ID. Returns
+ * Reports a waiting member's status on its peer addresses, and rejects the members that look for its old ID. Returns
  * the function that closes the listeners. Errors: NetworkError.
  */
 export async function listenWhileWaiting(
   { listenPeerAddresses, serverVersion }: MemberConfig,
   { network, clock }: PeerIo,
-  standing: () => Partial<PeerStanding>,
+  status: () => Partial<PeerStatus>,
 ): Promise<() => Promise<void>> {
   const options: Parameters<typeof serveConnection>[1] = {
     clock,
     self: joiningIdentity(serverVersion),
     isRemoved: () => false,
     onCall: (_, call) => {
-      if (call.case !== 'standing') throw new StoreError('NO_LEADER', 'this member waits to start');
-      return { case: 'standing', standing: { ...EMPTY_PEER_STANDING, ...standing() } };
+      if (call.case !== 'peerStatus') throw new StoreError('NO_LEADER', 'this member waits to start');
+      return { case: 'peerStatus', peerStatus: { ...EMPTY_PEER_STATUS, ...status() } };
     },
     onHello: ignore,
     onRaft: ignore,

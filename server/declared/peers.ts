@@ -6,14 +6,14 @@ import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { NetworkError } from '../../io/interfaces.ts';
 import { type InitialMember, peerAddressOf } from '../../member/config.ts';
-import { sightingOf } from '../../member/lineage/relation.ts';
+import { observationOf } from '../../member/lineage/relation.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import type { PeerQuestion, PeerResult } from '../../member/peers/calls.ts';
 import { PeerDialog } from '../../member/peers/dialog.ts';
 import { joiningIdentity } from '../../member/peers/hello.ts';
 import { resultOf } from '../../member/peers/peers.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import type { PeerStanding } from '../../proto/gen/peer.ts';
+import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { HOST_LIMITS } from '../host/limits.ts';
 import type { Peer, Quorum, Silence } from './decide.ts';
 import { DECLARED_LIMITS } from './limits.ts';
@@ -32,19 +32,19 @@ class ConnectError extends StoreError {
 }
 
 /**
- * Asks all members for their standing. A member with several peer URLs is asked at each, until one responds. A running
- * member passes its own standing as `caller`.
+ * Asks all members for their status. A member with several peer URLs is asked at each, until one responds. A running
+ * member passes its own status as `caller`.
  */
-export function survey(io: PeerIo, members: readonly InitialMember[], caller?: PeerStanding): Promise<readonly Peer[]> {
-  const question = { case: 'standing', standing: { caller } } as const;
+export function survey(io: PeerIo, members: readonly InitialMember[], caller?: PeerStatus): Promise<readonly Peer[]> {
+  const question = { case: 'peerStatus', peerStatus: { caller } } as const;
   return Promise.all(
     members.map(async ({ name, peerUrls }): Promise<Peer> => {
       let failure = '';
       let silence: Silence = 'stopped';
       for (const url of peerUrls) {
         try {
-          const { standing } = resultOf(await ask(io, url, question, DECLARED_LIMITS.askMs), 'standing');
-          return { name, url, standing, sighting: sightingOf(standing, io.clock.wallMs()) };
+          const { peerStatus: status } = resultOf(await ask(io, url, question, DECLARED_LIMITS.askMs), 'peerStatus');
+          return { name, url, status, observation: observationOf(status, io.clock.wallMs()) };
         } catch (error) {
           const isOlder = error instanceof StoreError && error.code === 'UNIMPLEMENTED';
           if (silence === 'stopped') silence = error instanceof ConnectError ? error.silence : 'rejected';
@@ -72,9 +72,9 @@ export function including(members: readonly InitialMember[], more: readonly Init
 
 /** Returns the members if one of the peers is a voter that can confirm them with a quorum. */
 export async function findQuorum(io: PeerIo, peers: readonly Peer[]): Promise<Quorum | undefined> {
-  for (const { url, standing } of peers) {
-    const own = standing?.members.find(({ ID }) => ID === standing.memberId);
-    if (standing === undefined || standing.leader === 0n || own?.isLearner !== false) continue;
+  for (const { url, status } of peers) {
+    const own = status?.members.find(({ ID }) => ID === status.memberId);
+    if (status === undefined || status.leader === 0n || own?.isLearner !== false) continue;
     const list = await clusterAt(io, url)
       .memberList({ linearizable: true })
       .catch(() => undefined);
@@ -88,7 +88,7 @@ export async function findSilent(io: PeerIo, voters: readonly Member[], peers: r
   const unasked = voters.filter(({ peerURLs }) => !peers.some(({ url }) => peerURLs.includes(url)));
   const all = [...peers, ...(await survey(io, unasked.map(asDeclared)))];
   return voters.filter(
-    ({ ID, peerURLs }) => !all.some(({ url, standing }) => standing?.memberId === ID && peerURLs.includes(url)),
+    ({ ID, peerURLs }) => !all.some(({ url, status }) => status?.memberId === ID && peerURLs.includes(url)),
   );
 }
 

@@ -14,14 +14,14 @@ import { prepareDirectory } from '../../member/start/data-directory.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { CALL } from '../host/limits.ts';
 import { removeById } from '../membership/changes.ts';
-import { type BeginningSources, type PlannedBeginning, planBeginning } from './beginning.ts';
+import { type BootstrapSources, planBootstrap, type RunnableBootstrap } from './bootstrap.ts';
 import { type Decision, type Directory, decide, describeSilent, isEntryOf, type Peer, type Quorum } from './decide.ts';
 import { clearEmptyDirectory, prepareToJoin } from './directory.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { listenWhileWaiting } from './listener.ts';
 import { clusterAt, findQuorum, findSilent, survey } from './peers.ts';
 
-export interface PreparationOptions extends Omit<BeginningSources, 'restore'> {
+export interface PreparationOptions extends Omit<BootstrapSources, 'restore'> {
   /** Errors: UsageError. */
   readonly readDeclaration: () => Declaration;
   readonly signal: CancelSignal;
@@ -41,7 +41,7 @@ const BLOCKED_BY_VOTERS: readonly StoreErrorCode[] = ['UNHEALTHY', 'NOT_ENOUGH_S
 export class Preparation {
   readonly #options: PreparationOptions;
   readonly #directory: Exclude<Directory, { type: 'member' }>;
-  #planned: { readonly beginning: PlannedBeginning; readonly of: Declaration; readonly atMs: number } | undefined;
+  #planned: { readonly bootstrap: RunnableBootstrap; readonly of: Declaration; readonly atMs: number } | undefined;
   #seenMembers: readonly Member[] = [];
 
   constructor(directory: Exclude<Directory, { type: 'member' }>, options: PreparationOptions) {
@@ -53,9 +53,9 @@ export class Preparation {
   async run(): Promise<Prepared | undefined> {
     const { config, io, signal, onWaiting } = this.#options;
     const closeListener = await listenWhileWaiting(config, io, () => {
-      const beginning = this.#planned?.beginning;
-      const clusterId = beginning === undefined || beginning.type === 'rejected' ? 0n : beginning.clusterId;
-      return { isBlank: this.#directory.type === 'empty', clusterId, members: this.#seenMembers };
+      const bootstrap = this.#planned?.bootstrap;
+      const clusterId = bootstrap === undefined || bootstrap.type === 'rejected' ? 0n : bootstrap.clusterId;
+      return { isEmpty: this.#directory.type === 'empty', clusterId, members: this.#seenMembers };
     });
     try {
       for (; !signal.aborted; await sleep(io.clock, DECLARED_LIMITS.roundMs, signal)) {
@@ -76,16 +76,16 @@ export class Preparation {
     const config = { ...this.#options.config, initialCluster: declaration.members };
     const others = declaration.members.filter(({ name }) => name !== config.name);
     const peers = await survey(io, others);
-    this.#seenMembers = peers.flatMap(({ standing }) => (standing?.memberId ? standing.members : []));
-    const situation = { config, directory: this.#directory, peers, quorum: await findQuorum(io, peers) };
+    this.#seenMembers = peers.flatMap(({ status }) => (status?.memberId ? status.members : []));
+    const state = { config, directory: this.#directory, peers, quorum: await findQuorum(io, peers) };
     const isFresh = io.clock.nowMs() - (this.#planned?.atMs ?? Number.NEGATIVE_INFINITY) < DECLARED_LIMITS.archiveMs;
-    const decision = decide({ ...situation, beginning: isFresh ? this.#planned?.beginning : undefined });
+    const decision = decide({ ...state, bootstrap: isFresh ? this.#planned?.bootstrap : undefined });
     switch (decision.type) {
       case 'wait':
         return decision;
       case 'read-archive': {
-        const beginning = await planBeginning({ ...this.#options, config, restore: declaration.restore });
-        this.#planned = { beginning, of: declaration, atMs: io.clock.nowMs() };
+        const bootstrap = await planBootstrap({ ...this.#options, config, restore: declaration.restore });
+        this.#planned = { bootstrap, of: declaration, atMs: io.clock.nowMs() };
         // Reading may have taken long, so the others are asked again.
         return this.#round();
       }
@@ -109,9 +109,8 @@ export class Preparation {
     const silent = await findSilent(this.#options.io, voters, peers);
     const blocked = { reason: `this member cannot join yet, because ${describeSilent(silent, peers)}` };
     // A learner could not respond to a leader that has moved.
-    const leader = peers.find(({ url }) => url === quorum.url)?.standing?.leader;
-    if (silent.some(({ ID }) => ID === leader && peers.some(({ standing }) => standing?.memberId === ID)))
-      return blocked;
+    const leader = peers.find(({ url }) => url === quorum.url)?.status?.leader;
+    if (silent.some(({ ID }) => ID === leader && peers.some(({ status }) => status?.memberId === ID))) return blocked;
     try {
       await this.#join(config, quorum);
       return undefined;
@@ -145,9 +144,9 @@ export class Preparation {
   async #begin(config: MemberConfig): Promise<{ readonly reason: string } | undefined> {
     const { io, logger, onWaiting } = this.#options;
     const [planned, directory] = [this.#planned, this.#directory];
-    assert(planned !== undefined && planned.beginning.type !== 'rejected', 'a cluster begins by a plan');
+    assert(planned !== undefined && planned.bootstrap.type !== 'rejected', 'a cluster begins by a plan');
     assert(directory.type === 'empty', 'only an empty directory begins a cluster');
-    const { clusterId, run } = planned.beginning;
+    const { clusterId, run } = planned.bootstrap;
     // The others may be recording this directory as a founder's right now.
     if (directory.founder?.clusterId !== clusterId) await clearEmptyDirectory(io.disk, config);
     if (run === undefined) return undefined;
@@ -159,7 +158,7 @@ export class Preparation {
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;
       const reason = `the restore has failed: ${error.message}`;
-      this.#planned = { ...planned, beginning: { type: 'rejected', reason }, atMs: io.clock.nowMs() };
+      this.#planned = { ...planned, bootstrap: { type: 'rejected', reason }, atMs: io.clock.nowMs() };
       return { reason };
     }
   }

@@ -4,15 +4,15 @@ import type { Declaration } from '../../config/member/declared-options.ts';
 import { DEFAULT_BUMP } from '../../config/snapshot-flags.ts';
 import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
-import { relate, type Sighting, sightingOf } from '../../member/lineage/relation.ts';
+import { type Observation, observationOf, relate } from '../../member/lineage/relation.ts';
 import type { Member } from '../../member/member.ts';
 import type { Member as Entry } from '../../proto/gen/etcd.ts';
 import { waitFor } from '../host/wait.ts';
+import { endlessRetries } from './after-start.ts';
 import { isEntryOf, type Peer, runs } from './decide.ts';
-import { describeJoining, describeRival } from './displacement.ts';
+import { describeJoining, describeOtherCluster } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { asDeclared, including, survey } from './peers.ts';
-import { endlessRetries } from './settle.ts';
 
 interface RecoveryWatch {
   /** Returns undefined if the declaration cannot be read. */
@@ -23,13 +23,13 @@ interface RecoveryWatch {
 
 /** A member without a leader, and the other declared members and voters. */
 interface Outage {
-  readonly own: Sighting;
+  readonly own: Observation;
   readonly declared: readonly Peer[];
   readonly undeclared: readonly Peer[];
 }
 
 /**
- * Returns true once the declaration asks this member to continue alone, all other declared members are blank, and no
+ * Returns true once the declaration asks this member to continue alone, all other declared members are empty, and no
  * other voter responds with data. Returns false when the member stops. The request names the member's revision, so it
  * cannot apply a second time.
  */
@@ -42,7 +42,7 @@ export async function awaitRecovery(member: Member, { declaration, advise }: Rec
     const others = declared.members.filter((each) => each.name !== name);
     const voters = member.machine.members().filter(({ ID, isLearner }) => !isLearner && ID !== member.id);
     const peers = await survey(io, including(others, voters.map(asDeclared)));
-    const own = sightingOf(keeper.standing, io.clock.wallMs());
+    const own = observationOf(keeper.status, io.clock.wallMs());
     if (own === undefined || !isLeaderless()) continue;
     const outage = { own, declared: peers.slice(0, others.length), undeclared: peers.slice(others.length) };
     if (mayRegainQuorum(outage)) continue;
@@ -55,10 +55,10 @@ export async function awaitRecovery(member: Member, { declaration, advise }: Rec
 
 /** A declared voter that does not respond is expected back. One whose data is damaged or replaced can never vote. */
 function mayRegainQuorum({ own, declared, undeclared }: Outage): boolean {
-  const { members, memberId } = own.standing;
+  const { members, memberId } = own.status;
   const mayVote = (peer: Peer): boolean =>
     runs(peer).match({
-      yes: () => peer.sighting !== undefined && relate(own, peer.sighting) === 'same',
+      yes: () => peer.observation !== undefined && relate(own, peer.observation) === 'same',
       no: () => declared.includes(peer),
       unknown: () => declared.includes(peer),
     });
@@ -70,10 +70,10 @@ function mayRegainQuorum({ own, declared, undeclared }: Outage): boolean {
   return 2 * voters.filter((voter) => voter.ID === memberId || isAble(voter)).length > voters.length;
 }
 
-/** Returns the members that must be blank before this one continues alone. */
+/** Returns the members that must be empty before this one continues alone. */
 const findObstacles = ({ declared, undeclared }: Outage): readonly Peer[] => [
-  ...declared.filter(({ standing }) => standing?.isBlank !== true),
-  ...undeclared.filter(({ standing }) => standing?.isBlank === false),
+  ...declared.filter(({ status }) => status?.isEmpty !== true),
+  ...undeclared.filter(({ status }) => status?.isEmpty === false),
 ];
 
 function describeOutage(
@@ -89,11 +89,12 @@ function describeOutage(
   const first = obstacles.length === 0 ? '' : `start ${obstacles.join(', ')} with empty volumes, and `;
   const given = recoverAt !== undefined && recoverAt !== revision ? ` instead of ${recoverAt}` : '';
   const recover = `${first}set recover-at to ${revision}${given} to continue with the data of ${name}, which gives up all writes that only other members have`;
-  const rival = [...declared, ...undeclared].find(
-    ({ sighting }) => sighting !== undefined && sighting.standing.leader !== 0n && relate(own, sighting) !== 'same',
-  )?.sighting;
-  if (rival !== undefined)
-    return `${describeRival({ own, rival })}. ${describeJoining(own, rival)}. Or else ${recover}`;
+  const foreign = [...declared, ...undeclared].find(
+    ({ observation }) =>
+      observation !== undefined && observation.status.leader !== 0n && relate(own, observation) !== 'same',
+  )?.observation;
+  if (foreign !== undefined)
+    return `${describeOtherCluster({ own, foreign })}. ${describeJoining(own, foreign)}. Or else ${recover}`;
   const absent = undeclared.flatMap((peer) =>
     runs(peer).match<string | readonly never[]>({
       yes: () => [],

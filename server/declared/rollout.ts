@@ -1,7 +1,7 @@
 /** Checks that a StatefulSet's rolling update will not stop a member that the quorum needs. */
 
 import type { InitialMember } from '../../member/config.ts';
-import type { PeerStanding } from '../../proto/gen/peer.ts';
+import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { pending, waitFor } from '../host/wait.ts';
 import { isEntryOf, type Peer, runs } from './decide.ts';
 import { DECLARED_LIMITS } from './limits.ts';
@@ -14,7 +14,7 @@ export interface RolloutOptions {
   readonly timeoutMs: number;
   /** Whether to succeed if only members that do not respond can have a quorum. */
   readonly skipsSilent: boolean;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** A declared member of a cluster that has a quorum. Only a voter that confirms the quorum counts as `healthy`. */
@@ -34,7 +34,7 @@ export async function checkRollout(io: PeerIo, options: RolloutOptions): Promise
     if ('obstacle' in verdict) return pending(`${verdict.obstacle}. ${REMEDY}`);
     return verdict.mayChange === true && !isLast ? pending() : verdict.safe;
   });
-  options.say(safe);
+  options.print(safe);
 }
 
 /**
@@ -79,7 +79,7 @@ async function judge(io: PeerIo, options: RolloutOptions): Promise<Verdict> {
 
 function judgeWithoutQuorum(peers: readonly Peer[], { skipsSilent }: RolloutOptions): Verdict {
   const majority = majorityOf(peers.length);
-  const atMost = (isCounted: (standing: PeerStanding) => boolean): number =>
+  const atMost = (isCounted: (status: PeerStatus) => boolean): number =>
     peers.filter((peer) => runs(peer).match({ yes: isCounted, no: () => false, unknown: () => true })).length;
   const safe = `there is no quorum to lose (${describe(peers)})`;
   if (atMost(({ memberId }) => memberId !== 0n) < majority) return { safe };

@@ -24,7 +24,7 @@ export interface ShrinkOptions {
   readonly skipsStopped: boolean;
   /** Whether to succeed although members are left that it cannot remove. */
   readonly isForced: boolean;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** The end of a round: the last line of a success, the reason to fail, or neither after a removal. */
@@ -44,10 +44,10 @@ export async function shrinkCluster(io: PeerIo, options: ShrinkOptions): Promise
   let peers = await surveyUntilRunning(io, options);
   for (const startMs = io.clock.nowMs(); ; peers = await survey(io, options.declared)) {
     const { done, obstacle, patienceMs = options.timeoutMs } = await shrink.round(peers);
-    if (done !== undefined) return options.say(done);
+    if (done !== undefined) return options.print(done);
     if (obstacle === undefined) continue;
     if (io.clock.nowMs() - startMs >= Math.min(patienceMs, options.timeoutMs)) {
-      if (options.isForced) return options.say(`continuing because of --force: ${obstacle}`);
+      if (options.isForced) return options.print(`continuing because of --force: ${obstacle}`);
       throw createFailure(`${obstacle}. To stop them nevertheless, add --force (in the chart, set forceReplicas)`);
     }
     await sleep(io.clock, DECLARED_LIMITS.roundMs);
@@ -66,17 +66,16 @@ class Shrink {
   }
 
   async round(kept: readonly Peer[]): Promise<Progress> {
-    const { declared, former = [], isDryRun, skipsStopped, isForced, say } = this.#options;
+    const { declared, former = [], isDryRun, skipsStopped, isForced, print } = this.#options;
     const isKept = (member: Member): boolean =>
       declared.some(({ name, peerUrls }) => name === member.name || isEntryOf(member, peerUrls));
     const quorum = await findQuorum(this.#io, kept);
-    const displaced = kept.find(({ standing }) => standing?.displacedId);
+    const displaced = kept.find(({ status }) => status?.displacedId);
     const advice =
       displaced === undefined
         ? 'Start all members, including these, and try again'
         : `${displaced.name} has stopped for another cluster; see its log`;
-    if (kept.some(knowsMembers))
-      this.#listed = quorum?.members ?? kept.flatMap(({ standing }) => standing?.members ?? []);
+    if (kept.some(knowsMembers)) this.#listed = quorum?.members ?? kept.flatMap(({ status }) => status?.members ?? []);
     const surplus = [...new Map(this.#listed.filter((each) => !isKept(each)).map((each) => [each.ID, each])).values()];
     const listed = surplus.map(asDeclared);
     const unlisted = including([...declared, ...listed], former).slice(declared.length + listed.length);
@@ -94,7 +93,7 @@ class Shrink {
     if (isDryRun) return { done: `would remove ${text}` };
     if (quorum === undefined && skipsStopped && (await survey(this.#io, listed)).every(isStopped))
       return { done: `skipped ${text}: they do not run, and the others have no quorum` };
-    const cause = quorum === undefined ? NO_QUORUM : await removeOne(this.#io, { quorum, surplus, say });
+    const cause = quorum === undefined ? NO_QUORUM : await removeOne(this.#io, { quorum, surplus, print });
     if (cause === undefined) return {};
     const obstacle = `cannot remove ${text}: ${cause}. ${advice}`;
     return { obstacle, patienceMs: isForced && quorum === undefined ? DECLARED_LIMITS.connectivityMs : undefined };
@@ -124,13 +123,13 @@ function describeStray(
   peer: Peer,
   { kept, quorum }: { readonly kept: readonly Peer[]; readonly quorum: Quorum | undefined },
 ): string | readonly never[] {
-  const { name, sighting } = peer;
-  const own = kept.find(({ url }) => url === quorum?.url)?.sighting;
+  const { name, observation } = peer;
+  const own = kept.find(({ url }) => url === quorum?.url)?.observation;
   return runs(peer).match<string | readonly never[]>({
     yes: ({ memberId, leader }) => {
-      if (memberId === 0n || sighting === undefined) return [];
+      if (memberId === 0n || observation === undefined) return [];
       if (own === undefined) return `${name} runs, and no member that stays is in a quorum with it`;
-      return leader !== 0n && relate(own, sighting) !== 'same' ? `${name} serves as another cluster` : [];
+      return leader !== 0n && relate(own, observation) !== 'same' ? `${name} serves as another cluster` : [];
     },
     no: () => [],
     unknown: (reason) => (quorum === undefined ? `${name} may be running (${reason})` : []),
@@ -142,8 +141,8 @@ const isStopped = (peer: Peer): boolean => runs(peer).match({ yes: () => false, 
 function surveyUntilRunning(io: PeerIo, { declared, waitMs }: ShrinkOptions): Promise<readonly Peer[]> {
   return waitFor({ clock: io.clock, timeoutMs: waitMs, pauseMs: DECLARED_LIMITS.roundMs }, async (isLast) => {
     const found = await survey(io, declared);
-    // Members that are all blank have no cluster yet.
-    return isLast || found.some(knowsMembers) || found.every(({ standing }) => standing?.isBlank) ? found : pending();
+    // Members that are all empty have no cluster yet.
+    return isLast || found.some(knowsMembers) || found.every(({ status }) => status?.isEmpty) ? found : pending();
   });
 }
 
@@ -153,12 +152,12 @@ async function removeOne(
   {
     quorum,
     surplus,
-    say,
-  }: Pick<ShrinkOptions, 'say'> & { readonly quorum: Quorum; readonly surplus: readonly Member[] },
+    print,
+  }: Pick<ShrinkOptions, 'print'> & { readonly quorum: Quorum; readonly surplus: readonly Member[] },
 ): Promise<string | undefined> {
   const asked = await survey(io, quorum.members.map(asDeclared));
-  const peerOf = ({ ID }: Member): Peer | undefined => asked.find(({ standing }) => standing?.memberId === ID);
-  const leads = (member: Member): boolean => peerOf(member)?.standing?.leader === member.ID;
+  const peerOf = ({ ID }: Member): Peer | undefined => asked.find(({ status }) => status?.memberId === ID);
+  const leads = (member: Member): boolean => peerOf(member)?.status?.leader === member.ID;
   // A member that is down raises the quorum without voting, so it goes first.
   const leaving = surplus.find((member) => peerOf(member) === undefined) ?? surplus[0];
   const successor = quorum.members.find((each) => !each.isLearner && peerOf(each) && !surplus.some(isSame(each)));
@@ -172,7 +171,7 @@ async function removeOne(
     if (error.code === 'UNIMPLEMENTED') throw createFailure(`cannot remove ${formatMember(leaving)}: ${error.message}`);
     return error.code === 'UNHEALTHY' ? 'too few of the other members are running' : statusOf(error).text;
   }
-  say(`removed ${formatMember(leaving)}`);
+  print(`removed ${formatMember(leaving)}`);
   return undefined;
 }
 
@@ -181,4 +180,4 @@ const isSame =
   (other: Member): boolean =>
     other.ID === ID;
 
-const knowsMembers = ({ standing }: Peer): boolean => standing !== undefined && standing.members.length > 0;
+const knowsMembers = ({ status }: Peer): boolean => status !== undefined && status.members.length > 0;

@@ -9,15 +9,15 @@ import { ForgottenError } from '../../member/start/forgotten.ts';
 import { rejoinId } from '../../member/start/rejoin.ts';
 import type { OpenMember } from '../member/open.ts';
 import type { Ending } from '../process/shutdown.ts';
+import { applyRootPassword, becomeVoter } from './after-start.ts';
 import type { Directory } from './decide.ts';
 import { inspectDirectory, REMOVED } from './directory.ts';
 import { waitWhileDisplaced } from './displaced.ts';
 import { dropDisplacement, keepDisplacement, readDisplacement } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
+import { awaitDisplacement } from './other-clusters.ts';
 import { Preparation, type PreparationOptions, type Prepared } from './preparation.ts';
 import { awaitRecovery, finishRecovery } from './recovery.ts';
-import { awaitRival } from './rivals.ts';
-import { applyRootPassword, becomeVoter } from './settle.ts';
 import { watchRestore } from './unused-restore.ts';
 
 /** One run of the member. */
@@ -141,7 +141,7 @@ async function untilDisplaced(
   options: SupervisorOptions,
 ): Promise<Outcome | undefined> {
   const report = throttledLog(options, 'two clusters exist');
-  const found = await awaitRival(member, { declaration: () => tryToRead(options), onCleared, report });
+  const found = await awaitDisplacement(member, { declaration: () => tryToRead(options), onCleared, report });
   if (found === undefined) return undefined;
   await keepDisplacement(options.io.disk, options.config.dataDir, found);
   return { type: 'again' };

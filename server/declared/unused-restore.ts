@@ -7,10 +7,10 @@ import type { Declaration } from '../../config/member/declared-options.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { MemberBackup } from '../archiver/archiver.ts';
-import { type BeginningSources, describeRestore, useArchive } from './beginning.ts';
+import { type BootstrapSources, describeRestore, useArchive } from './bootstrap.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 
-interface RestoreWatch extends Pick<BeginningSources, 'host'> {
+interface RestoreWatch extends Pick<BootstrapSources, 'host'> {
   /** Returns undefined if the declaration cannot be read. */
   readonly declaration: () => Declaration | undefined;
   readonly warn: (text: string) => void;
@@ -25,7 +25,7 @@ export async function watchRestore(
   const { declaration, warn } = watch;
   const backup = archiver.settings;
   let noted: { readonly key: string; readonly atMs: number } | undefined;
-  for (; member.isRunning && backup !== undefined; await sleep(clock, DECLARED_LIMITS.rivalsMs)) {
+  for (; member.isRunning && backup !== undefined; await sleep(clock, DECLARED_LIMITS.surveyMs)) {
     const restore = member.isLeader ? declaration()?.restore : undefined;
     if (restore === undefined) continue;
     const request = describeRestore(restore);

@@ -6,8 +6,8 @@ export const HOST_LIMITS = {
   retryMs: 250,
   /** How long a cluster is retried that is unreachable or temporarily rejects a membership change. */
   reachMs: 30_000,
-  /** Maximum number of connections to a blank machine. Further ones are closed. */
-  blankConnections: 256,
+  /** Maximum number of connections to an empty machine. Further ones are closed. */
+  discoveryConnections: 256,
 } as const;
 
 /** The options of one call to the store. */

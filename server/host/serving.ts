@@ -59,7 +59,7 @@ export const servingHost: Host = {
 };
 
 async function serve(...[address, respond]: Parameters<Host['serve']>): Promise<() => void> {
-  const { callMs, blankConnections } = HOST_LIMITS;
+  const { callMs, discoveryConnections } = HOST_LIMITS;
   const { certificatePem: cert, keyPem: key } = selfSigned(['localhost'], { nowMs: Date.now(), validityYears: 1 });
   const server = createServer({ cert, key, handshakeTimeout: callMs }, ({ url = '', headers }, response) => {
     // A connection whose handshake was under way outlives the listener.
@@ -68,7 +68,7 @@ async function serve(...[address, respond]: Parameters<Host['serve']>): Promise<
       .writeHead(answer?.status ?? 503, { connection: 'close' })
       .end(answer?.text ?? 'this master is not ready\n');
   });
-  server.maxConnections = blankConnections;
+  server.maxConnections = discoveryConnections;
   limitRequestWait(server, callMs);
   await once(server.setTimeout(callMs).listen(address), 'listening');
   server.on('error', () => undefined); // A failed accept loses only that connection.

@@ -27,7 +27,7 @@ import { valuesIn } from './stored-values.ts';
 /** A store, and the release that is going to read it. */
 export interface OlderReader extends CheckOptions {
   readonly minor: number;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** What 1.34 has added. The shapes do not say it, because Keelson serves no older release. */
@@ -61,7 +61,7 @@ const knowsKind = ({ group, plural, availability = {} }: ResourceDefinition, min
 
 /** Names the objects that the release cannot read, or reads only in part. Errors: StoreError. */
 export async function warnOfLosses(kv: KvClient, reader: OlderReader): Promise<void> {
-  const { minor, say } = reader;
+  const { minor, print } = reader;
   const { findings } = await checkStore(valuesIn(kv), reader, ([definition], value) => {
     // Protobuf is what the kube-apiserver has left.
     if (!definition.builtIn || isEnvelope(value)) return undefined;
@@ -72,8 +72,8 @@ export async function warnOfLosses(kv: KvClient, reader: OlderReader): Promise<v
   });
   const losses = findings.filter(({ problem }) => problem === 'changed');
   const { listedLosses } = ADOPT_LIMITS;
-  for (const { key, reason } of losses.slice(0, listedLosses)) say(`${key}: Kubernetes 1.${minor} ${reason}`);
-  if (losses.length > listedLosses) say(`${losses.length - listedLosses} more objects have such differences`);
+  for (const { key, reason } of losses.slice(0, listedLosses)) print(`${key}: Kubernetes 1.${minor} ${reason}`);
+  if (losses.length > listedLosses) print(`${losses.length - listedLosses} more objects have such differences`);
 }
 
 /**
@@ -104,7 +104,7 @@ export async function withOlderRevisions<T>(kv: KvClient, reader: OlderReader, s
       count++;
     }
     if (count > 0)
-      reader.say(`converted ${count} revisions for 1.${reader.minor}, so that no StatefulSet or DaemonSet rolls out`);
+      reader.print(`converted ${count} revisions for 1.${reader.minor}, so that no StatefulSet or DaemonSet rolls out`);
     return await save();
   } finally {
     for (const restore of undo) await restore();
@@ -120,7 +120,7 @@ async function readRevision(
     const value = await decrypted(controllerRevisions, stored, reader);
     return { value, object: readStoredObject(controllerRevisions, value).object };
   } catch (error) {
-    reader.say(`${stored.key}: ${unreadableText(error)}; its workload may roll out`);
+    reader.print(`${stored.key}: ${unreadableText(error)}; its workload may roll out`);
     return undefined;
   }
 }

@@ -50,9 +50,9 @@ async function prove({ settings, root, directory, goal }: ProofAssignment): Prom
 
 /** Rejects as soon as this process takes memory or disk space that the master needs. */
 async function enforceBudget({ root }: ProofAssignment): Promise<never> {
-  const { memoryShare, leastMemoryBytes, freeDiskBytes: reserveBytes, lookMs } = PROOF_LIMITS;
+  const { memoryShare, leastMemoryBytes, freeDiskBytes: reserveBytes, pollMs } = PROOF_LIMITS;
   const budgetBytes = Math.max(leastMemoryBytes, memoryShare * memoryLimitBytes());
-  for (; ; await sleep(nodeClock, lookMs)) {
+  for (; ; await sleep(nodeClock, pollMs)) {
     if (process.memoryUsage.rss() > budgetBytes) collectGarbage();
     if (process.memoryUsage.rss() > budgetBytes)
       throw new Error(`it needs more than ${sizeText(budgetBytes)} of memory`);

@@ -37,7 +37,7 @@ export interface OpenMember {
   /** Returns for how long the cluster has had a leader, apart from elections; undefined after an interruption. */
   quorum(): PeriodAges | undefined;
   /** Returns the client URLs of the members that have forced a new cluster. */
-  secededUrls(): readonly string[];
+  splitOffUrls(): readonly string[];
   raiseRevision(request: Parameters<typeof raiseRevision>[1]): Promise<void>;
   /** Resolves when the member has joined its cluster and serves clients. */
   readonly ready: Promise<void>;
@@ -100,8 +100,8 @@ export async function openMember(
     ready,
     hasLeader: () => member.leader !== 0n,
     quorum: () => member.keeper.quorum,
-    secededUrls: () =>
-      member.secededPeers.flatMap((peer) => member.machine.members().find(({ ID }) => ID === peer)?.clientURLs ?? []),
+    splitOffUrls: () =>
+      member.splitOffPeers.flatMap((peer) => member.machine.members().find(({ ID }) => ID === peer)?.clientURLs ?? []),
     raiseRevision: (request) => raiseRevision(member, request),
     ended: Promise.race([member.ended.then(endingOf), takeover.ended]),
     addMetrics: (collect) => exportMemberMetrics(registry, { metrics: async () => collect() }),

@@ -47,12 +47,12 @@ export async function runMember(
   logger: Logger,
   io: Partial<MemberIo> = {},
 ): Promise<RunningMember> {
-  const surroundings = await prepareMember(options, logger, io);
-  return serveMember(options, surroundings, await openWithMetrics(options, surroundings));
+  const environment = await prepareMember(options, logger, io);
+  return serveMember(options, environment, await openWithMetrics(options, environment));
 }
 
 /** What a member needs of its machine. It outlasts one run of the member. */
-export interface MemberSurroundings {
+export interface MemberEnvironment {
   readonly io: MemberIo;
   readonly logger: Logger;
   readonly clientTls: TlsSource | undefined;
@@ -66,7 +66,7 @@ export async function prepareMember(
   options: MemberOptions,
   logger: Logger,
   io: Partial<MemberIo>,
-): Promise<MemberSurroundings> {
+): Promise<MemberEnvironment> {
   logStart(logger, options);
   const { dataDir } = options.config;
   const observer = { report: eventLog(logger) };
@@ -104,7 +104,7 @@ export async function prepareMember(
 /** Starts the member, without serving clients. */
 export async function openWithMetrics(
   options: MemberOptions,
-  { io, logger, polling }: MemberSurroundings,
+  { io, logger, polling }: MemberEnvironment,
 ): Promise<MeasuredMember> {
   const registry = new Registry();
   collectProcessMetrics(registry);
@@ -117,7 +117,7 @@ export async function openWithMetrics(
 /** Serves the etcd API. If that fails, it stops the member. */
 export async function serveMember(
   options: MemberOptions,
-  { logger, clientTls }: MemberSurroundings,
+  { logger, clientTls }: MemberEnvironment,
   { member, registry, ...opened }: MeasuredMember,
 ): Promise<RunningMember> {
   const { dataDir } = options.config;

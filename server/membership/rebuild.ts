@@ -30,11 +30,11 @@ export interface RebuildOptions extends StepOptions {
  * ID. An interrupted run is resumed. Errors: ExitError.
  */
 export async function rebuildMember(options: RebuildOptions): Promise<void> {
-  const { cluster, name, say } = options;
+  const { cluster, name, print } = options;
   const lock = await lockStoppedMember(options);
   let successor: Member;
   try {
-    say('checking the cluster ...');
+    print('checking the cluster ...');
     const found = await findByPeerUrl(options);
     const isBegun = found !== undefined && isReplacement(found, lock === undefined);
     await assertWell(options, await listOthers(options, found));
@@ -52,15 +52,15 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
   );
   await promote(options, successor.ID);
   const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
-  say(`done: ${members.map(formatMember).join(', ')}`);
+  print(`done: ${members.map(formatMember).join(', ')}`);
 }
 
-async function moveOldDataAside({ disk, dataDir, walDir, say }: RebuildOptions, id: bigint): Promise<void> {
+async function moveOldDataAside({ disk, dataDir, walDir, print }: RebuildOptions, id: bigint): Promise<void> {
   const aside = await explainErrors(
     setDirectoryAside(disk, { dataDir, walDir }, id),
     `cannot move the data in ${dataDir} aside`,
   );
-  if (aside !== undefined) say(`the old data is in ${aside}: delete it when you no longer need it`);
+  if (aside !== undefined) print(`the old data is in ${aside}: delete it when you no longer need it`);
 }
 
 /** Returns the member with this peer URL: the damaged one, or the replacement that an earlier run added. */

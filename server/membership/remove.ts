@@ -16,7 +16,7 @@ export interface RemoveOptions {
   /** The member's name, hexadecimal id or address. */
   readonly which: string;
   readonly isDryRun: boolean;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 const RECOVERY = 'If a majority is lost for good, stop one survivor and run keelson cluster recover on it';
@@ -26,7 +26,7 @@ const RECOVERY = 'If a majority is lost for good, stop one survivor and run keel
  * Errors: ExitError.
  */
 export async function removeMember(options: RemoveOptions): Promise<void> {
-  const { connect, clock, which, say } = options;
+  const { connect, clock, which, print } = options;
   // One member's list is enough to explain a lost quorum; the store checks the change again.
   const { members } = await using(connect(...options.endpoints), (cluster) =>
     explainErrors(
@@ -48,12 +48,12 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
   if (2 * alive.length <= staying.length)
     throw createFailure(`without ${formatMember(leaving)} the cluster would have no quorum: ${down}. Nothing was done`);
   const rest = staying.map(({ name }) => name).join(', ');
-  if (options.isDryRun) return say(`would remove ${formatMember(leaving)}; the voters would be ${rest}`);
+  if (options.isDryRun) return print(`would remove ${formatMember(leaving)}; the voters would be ${rest}`);
   if (leaders.get(leaving) === leaving.ID) await transferLeadership(options, leaving, alive[0]?.ID ?? 0n);
   await using(connect(...alive.flatMap(({ clientURLs }) => clientURLs)), (cluster) =>
     explainErrors(removeById({ cluster, clock }, leaving.ID), `cannot remove ${formatMember(leaving)}`),
   );
-  say(`removed ${formatMember(leaving)}; the voters are ${rest}`);
+  print(`removed ${formatMember(leaving)}; the voters are ${rest}`);
 }
 
 function findMember(members: readonly Member[], which: string): Member {

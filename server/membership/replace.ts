@@ -34,7 +34,7 @@ interface Plan {
  * Errors: ExitError that states the problem and which changes, if any, were made.
  */
 export async function replaceMember(options: ReplaceOptions): Promise<void> {
-  const { cluster, say } = options;
+  const { cluster, print } = options;
   const plan = await planReplacement(options);
   if (plan.old !== undefined && !plan.isOldAlive) await remove(options, plan.old);
   const successor = plan.successor ?? (await add(options));
@@ -42,18 +42,18 @@ export async function replaceMember(options: ReplaceOptions): Promise<void> {
   await promote(options, successor.ID);
   if (plan.old !== undefined && plan.isOldAlive) {
     if ((await leaderAsSeenBy(options, plan.old)) === plan.old.ID) {
-      say(`${formatMember(plan.old)} is the leader: transferring leadership to ${options.name} ...`);
+      print(`${formatMember(plan.old)} is the leader: transferring leadership to ${options.name} ...`);
       await transferLeadership(options, plan.old, successor.ID);
     }
     await remove(options, plan.old);
   }
   const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
-  say(`done: ${members.map(formatMember).join(', ')}`);
+  print(`done: ${members.map(formatMember).join(', ')}`);
 }
 
 async function planReplacement(options: ReplaceOptions): Promise<Plan> {
-  const { cluster, dead, name, peerUrl, say } = options;
-  say('checking the cluster ...');
+  const { cluster, dead, name, peerUrl, print } = options;
+  print('checking the cluster ...');
   const { members } = await explainErrors(
     cluster.memberList({ linearizable: true }, CALL),
     'cannot query the cluster, nothing was done',
@@ -75,9 +75,9 @@ async function planReplacement(options: ReplaceOptions): Promise<Plan> {
   );
   const isOldAlive = old !== undefined && (await leaderAsSeenBy(options, old, members)) !== undefined;
   if (old === undefined)
-    say(`${dead} has already been removed; continuing with ${successor?.isLearner ? 'its successor' : name}`);
+    print(`${dead} has already been removed; continuing with ${successor?.isLearner ? 'its successor' : name}`);
   else
-    say(
+    print(
       `${formatMember(old)} ${isOldAlive ? 'is running: it stays until its successor is a voter' : 'is unreachable'}`,
     );
   return { old, isOldAlive, successor };

@@ -7,7 +7,7 @@ import { CALL } from '../host/limits.ts';
 import { pending, waitFor } from '../host/wait.ts';
 import { explainError, explainErrors } from '../process/explain.ts';
 import { addLearner, type ClusterAccess, promoteLearner, removeById } from './changes.ts';
-import { hasSeceded } from './secession.ts';
+import { hasSplitOff } from './split-off.ts';
 
 /** The options of the steps that change a cluster's members. */
 export interface StepOptions extends ClusterAccess {
@@ -18,7 +18,7 @@ export interface StepOptions extends ClusterAccess {
   readonly peerUrl: string;
   /** How long the new member may take to start and catch up. */
   readonly timeoutMs: number;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 const STATUS = { timeoutMs: 3_000 };
@@ -52,7 +52,7 @@ export async function leaderAsSeenBy(
     try {
       const status = await client.status(STATUS);
       if (status.header?.memberId !== member.ID) continue;
-      return (await hasSeceded(client, { ...STATUS, status, listed })) ? undefined : status.leader;
+      return (await hasSplitOff(client, { ...STATUS, status, listed })) ? undefined : status.leader;
     } catch {
       // try the next URL
     } finally {
@@ -64,7 +64,7 @@ export async function leaderAsSeenBy(
 
 /** Transfers leadership away from `leader`, so that clients do not wait for an election when it is removed. */
 export async function transferLeadership(
-  { connect, say }: Pick<StepOptions, 'connect' | 'say'>,
+  { connect, print }: Pick<StepOptions, 'connect' | 'print'>,
   leader: Member,
   targetID: bigint,
 ): Promise<void> {
@@ -73,7 +73,7 @@ export async function transferLeadership(
     await client.moveLeader({ targetID }, CALL);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    say(`the leader did not hand over: ${statusOf(error).text}; the others will elect one`);
+    print(`the leader did not hand over: ${statusOf(error).text}; the others will elect one`);
   } finally {
     await client.close();
   }
@@ -81,14 +81,14 @@ export async function transferLeadership(
 
 /** Removes a member. Errors: ExitError. */
 export async function remove(options: StepOptions, old: Member): Promise<void> {
-  options.say(`removing ${formatMember(old)} ...`);
+  options.print(`removing ${formatMember(old)} ...`);
   await explainErrors(removeById(options, old.ID), `cannot remove ${formatMember(old)}`);
 }
 
 /** Adds a member as a learner, with its new id. Errors: ExitError. */
 export async function add(options: StepOptions): Promise<Member> {
-  const { name, peerUrl, say } = options;
-  say(`adding ${name} as a learner ...`);
+  const { name, peerUrl, print } = options;
+  print(`adding ${name} as a learner ...`);
   const { member } = await explainErrors(addLearner(options, peerUrl), `cannot add ${name}`);
   if (member === undefined) throw createFailure(`the cluster did not return an id for ${name}`);
   return member;
@@ -96,7 +96,7 @@ export async function add(options: StepOptions): Promise<Member> {
 
 /** Waits until the member is running. If it is not yet, prints `how` once. Errors: ExitError. */
 export async function waitUntilStarted(
-  { cluster, clock, name, say, timeoutMs }: StepOptions,
+  { cluster, clock, name, print, timeoutMs }: StepOptions,
   { ID }: Member,
   how: (members: readonly Member[]) => string,
 ): Promise<void> {
@@ -108,8 +108,8 @@ export async function waitUntilStarted(
     );
     const own = members.find((member) => member.ID === ID);
     if (own === undefined) throw createFailure(`${ID.toString(16)} was removed in the meantime`);
-    if (own.name !== '') return isAnnounced && say(`${formatMember(own)} has started`);
-    if (!isAnnounced) say(how(members));
+    if (own.name !== '') return isAnnounced && print(`${formatMember(own)} has started`);
+    if (!isAnnounced) print(how(members));
     isAnnounced = true;
     return pending(`${name} did not start in time; start it and run this command again`);
   });
@@ -117,14 +117,14 @@ export async function waitUntilStarted(
 
 /** Waits until the learner has caught up, and promotes it. Errors: ExitError. */
 export async function promote(options: StepOptions, ID: bigint): Promise<void> {
-  const { name, say } = options;
-  say(`waiting until ${name} has caught up ...`);
+  const { name, print } = options;
+  print(`waiting until ${name} has caught up ...`);
   await promoteLearner(options, ID).catch((error: unknown) => {
     if (error instanceof StoreError && error.code === 'LEARNER_NOT_READY')
       throw createFailure(`${name} did not catch up in time; it remains a learner: run this command again`);
     throw explainError(error, `cannot promote ${name}`);
   });
-  say(`${name} votes`);
+  print(`${name} votes`);
 }
 
 /** Returns the --initial-cluster value for a newly added member, which must list exactly the cluster's members. */

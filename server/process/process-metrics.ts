@@ -5,8 +5,8 @@ import { VERSION } from '../../base/version.ts';
  * The interval at which the event loop is sampled. Each sample wakes an otherwise idle process, so this is longer than
  * prom-client's 10 ms.
  */
-const LOOK_MS = 100;
-const USUAL_LOOK_MS = 10;
+const CHECK_MS = 100;
+const USUAL_CHECK_MS = 10;
 const DELAYS = ['min', 'max', 'mean', 'p50', 'p90', 'p99'];
 
 let ofThisProcess: Registry | undefined;
@@ -29,13 +29,13 @@ export function collectProcessMetrics(registry: Registry): void {
  */
 function observeProcess(): Registry {
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LOOK_MS });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: CHECK_MS });
   for (const which of DELAYS) {
     const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${which}_seconds`);
     if (!(gauge instanceof Gauge)) continue;
     const set = gauge.set.bind(gauge);
     // The first argument is always an empty set of labels.
-    gauge.set = (_: unknown, seconds?: number) => set(Math.max(0, (seconds ?? 0) - (LOOK_MS - USUAL_LOOK_MS) / 1000));
+    gauge.set = (_: unknown, seconds?: number) => set(Math.max(0, (seconds ?? 0) - (CHECK_MS - USUAL_CHECK_MS) / 1000));
   }
   const registers = [registry];
   new Gauge({ name: 'keelson_build_info', help: "Keelson's version.", labelNames: ['version'], registers }).set(

@@ -14,7 +14,7 @@ export function reread<T>(
   to: { readonly logger: Logger; readonly what: string; readonly onFailure?: () => void },
 ): () => void {
   let seen = textOf(read);
-  const look = (): void => {
+  const check = (): void => {
     const text = textOf(read);
     if (text === seen) return;
     seen = text;
@@ -27,7 +27,7 @@ export function reread<T>(
       to.logger.warn({ error: reason }, `${to.what} have changed and cannot be used; the old ones remain in use`);
     }
   };
-  const timer = setInterval(look, EVERY_MS).unref();
+  const timer = setInterval(check, EVERY_MS).unref();
   return () => clearInterval(timer);
 }
 

@@ -10,7 +10,7 @@ import { verify } from './checksum.ts';
 import { describeFinding, describeStages } from './describe.ts';
 import { editFile, Ledger } from './ledger.ts';
 import { reservationOf } from './memory.ts';
-import type { Choices, Plan, Say, Situation, Step } from './model.ts';
+import type { Choices, Plan, Print, SetupState, Step } from './model.ts';
 import { RECORD_FILE, RUN_DIRECTORY } from './places.ts';
 import { execute, runVisibly } from './program.ts';
 import { killShims } from './shims.ts';
@@ -48,7 +48,7 @@ export async function withLock<T>(directory: string, work: () => Promise<T>): Pr
 /** Prints the findings, and reports whether to apply the plan. Errors: UsageError if a check has failed. */
 export function review(
   { findings, stages }: Plan,
-  { isDryRun, say, unchanged = 'nothing was changed' }: { isDryRun: boolean; say: Say; unchanged?: string },
+  { isDryRun, print, unchanged = 'nothing was changed' }: { isDryRun: boolean; print: Print; unchanged?: string },
 ): boolean {
   for (const finding of findings) process.stderr.write(`${describeFinding(finding)}\n`);
   const failed = findings.filter(({ level }) => level !== 'warning');
@@ -57,15 +57,15 @@ export function review(
     ? `; --ignore-preflight-errors ${names} continues anyway`
     : '';
   if (failed.length > 0) throw new UsageError(`the checks have failed, and ${unchanged}${hint}`);
-  if (isDryRun) say(`${describeStages(stages)}\n\nThis was a dry run, and nothing was changed.`);
+  if (isDryRun) print(`${describeStages(stages)}\n\nThis was a dry run, and nothing was changed.`);
   return !isDryRun;
 }
 
 /** Returns what the record keeps of a request. */
-export function choicesOf(situation: Situation): Choices {
-  const { role, name, mirror, ignored, machineSettings, clusterSettings, versions, registration } = situation.request;
-  const installs = situation.request.installs || situation.facts.record.setup?.choices.installs === true;
-  const reservedMib = reservationOf(situation);
+export function choicesOf(state: SetupState): Choices {
+  const { role, name, mirror, ignored, machineSettings, clusterSettings, versions, registration } = state.request;
+  const installs = state.request.installs || state.facts.record.setup?.choices.installs === true;
+  const reservedMib = reservationOf(state);
   return {
     role,
     name,
@@ -76,31 +76,31 @@ export function choicesOf(situation: Situation): Choices {
     clusterSettings,
     versions,
     registration,
-    isSchedulable: situation.request.isSchedulable,
+    isSchedulable: state.request.isSchedulable,
     reservedMib,
   };
 }
 
-export interface Means {
+export interface Dependencies {
   readonly ledger: Ledger;
-  readonly say: Say;
-  readonly situation?: Situation;
+  readonly print: Print;
+  readonly state?: SetupState;
 }
 
 /** Takes a plan's steps. An update has several plans, so its stages have no numbers. Errors: ExitError. */
-export async function apply({ stages }: Plan, means: Means): Promise<void> {
+export async function apply({ stages }: Plan, dependencies: Dependencies): Promise<void> {
   for (const [i, { title, steps }] of stages.entries()) {
-    means.say(means.situation?.request.update ? title : `[${i + 1}/${stages.length}] ${title}`);
+    dependencies.print(dependencies.state?.request.update ? title : `[${i + 1}/${stages.length}] ${title}`);
     for (const step of steps)
-      await perform(step, means).catch((cause) => {
+      await perform(step, dependencies).catch((cause) => {
         throw createFailure(`${messageOf(cause)}. Correct the cause, and repeat this command`, { cause });
       });
   }
 }
 
 /** Takes one step. Errors: ExitError. */
-export async function perform(step: Step, means: Means): Promise<unknown> {
-  const { ledger, say, situation } = means;
+export async function perform(step: Step, dependencies: Dependencies): Promise<unknown> {
+  const { ledger, print, state } = dependencies;
   switch (step.type) {
     case 'write':
       return ledger.write(step);
@@ -112,7 +112,7 @@ export async function perform(step: Step, means: Means): Promise<unknown> {
       return verify(step);
     case 'optional':
       try {
-        for (const each of step.steps) await perform(each, means);
+        for (const each of step.steps) await perform(each, dependencies);
       } catch (error) {
         process.stderr.write(`  warning: ${messageOf(error)}; ${step.consequence}\n`);
       }
@@ -120,16 +120,16 @@ export async function perform(step: Step, means: Means): Promise<unknown> {
     case 'run':
       return execute(step.argv, step.journal);
     case 'keelson':
-      return runVisibly(step, situation?.credentials);
+      return runVisibly(step, state?.credentials);
     case 'key':
       return installKey(step);
     case 'begin':
     case 'end':
       return ledger.mark(step.part, step.type);
     case 'kill-shims':
-      return killShims(say);
+      return killShims(print);
     case 'task':
-      assert(situation !== undefined, 'an undo has no tasks');
-      return TASKS[step.task].run({ ...situation, ledger, say });
+      assert(state !== undefined, 'an undo has no tasks');
+      return TASKS[step.task].run({ ...state, ledger, print });
   }
 }

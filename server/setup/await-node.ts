@@ -13,7 +13,7 @@ import { findPodError, isCritical, isKubeProxy, isReady, mayBePlugin } from '../
 import { checkNode } from './check-node.ts';
 import { MASTER } from './join-commands.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Choices, Role, Say } from './model.ts';
+import type { Choices, Print, Role } from './model.ts';
 import { BALANCER, NODE } from './places.ts';
 import { query } from './program.ts';
 import { hasFiles } from './read.ts';
@@ -30,37 +30,37 @@ export const areControllersPaused = (): Promise<boolean> =>
  * Waits for this machine's node, which may be cordoned, and checks it. Returns false if a step of the check has failed.
  * Errors: ExitError if the node does not become ready.
  */
-export async function awaitNode(machine: Machine, say: Say): Promise<boolean> {
+export async function awaitNode(machine: Machine, print: Print): Promise<boolean> {
   const { name, role, ignored = [] } = machine;
   const command = `sudo keelson check --nodes ${name}`;
   const skip = (reason: string, state: string): true => {
-    say(`  the check is skipped, because ${reason}\n\nThe ${role} ${name} ${state}.`);
+    print(`  the check is skipped, because ${reason}\n\nThe ${role} ${name} ${state}.`);
     return true;
   };
   // Nothing would create or replace the node's critical Pods.
   if (role === 'master' && (await areControllersPaused()))
     return skip('the controllers are paused', 'is ready.\nIts node gets new Pods when the controllers are resumed');
-  if ((await awaitReadiness(machine, say)) === 'no-network')
+  if ((await awaitReadiness(machine, print)) === 'no-network')
     return skip(
       'the node has no Pod network',
       'has joined. It becomes ready when you install a network plugin, or resume paused controllers',
     );
   if (ignored.includes('check')) return skip('--ignore-preflight-errors names it', 'has joined');
-  if (!(await withApi(role, (api) => checkNode(api, machine, say)))) {
-    say(
+  if (!(await withApi(role, (api) => checkNode(api, machine, print)))) {
+    print(
       `\nThe ${role} ${name} has joined, but its check has failed. Correct the cause, and on a master, run: ${command}`,
     );
     return false;
   }
-  say(`\nThe ${role} ${name} is ready.`);
-  if (role === 'worker') say(`To try a Pod on it, run this on a master: ${command}`);
+  print(`\nThe ${role} ${name} is ready.`);
+  if (role === 'worker') print(`To try a Pod on it, run this on a master: ${command}`);
   return true;
 }
 
-async function awaitReadiness({ name, role }: Machine, say: Say): Promise<'ready' | 'no-network'> {
+async function awaitReadiness({ name, role }: Machine, print: Print): Promise<'ready' | 'no-network'> {
   const idleMs = createIdleTimer(nodeHost.clock);
   let lacksPlugin = false;
-  const look = async ({ read }: CheckApi): Promise<Pending | undefined> => {
+  const probe = async ({ read }: CheckApi): Promise<Pending | undefined> => {
     const node = await read<Node>(`/api/v1/nodes/${name}`);
     if (node === undefined) return pending('the kubelet to register');
     const pods = await readPodsOn(read, name);
@@ -70,7 +70,7 @@ async function awaitReadiness({ name, role }: Machine, say: Say): Promise<'ready
     return lacksPlugin || awaited === undefined ? undefined : pending(awaited);
   };
   // On a master too, this shows that the balancer and the kubelet's credentials work. Those may not exist yet.
-  await waitFor(printedWait(say, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), () => withApi('worker', look));
+  await waitFor(printedWait(print, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), () => withApi('worker', probe));
   return lacksPlugin ? 'no-network' : 'ready';
 }
 

@@ -11,49 +11,53 @@ import { formatFailures, formatOutline } from '../check/text.ts';
 import { nodeHost } from '../host/node.ts';
 import { pending, waitFor } from '../host/wait.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Choices, Say } from './model.ts';
+import type { Choices, Print } from './model.ts';
 
 const WORKER_NOTE = 'these calls came from the machine, so a firewall may still block its Pods';
 
 type Machine = Pick<Choices, 'name' | 'role'>;
 
 /** Checks this machine's node, prints the results, and reports whether no step has failed. Errors: ExitError. */
-export async function checkNode(api: CheckApi, machine: Machine, say: Say): Promise<boolean> {
-  const said = new Set<string>();
-  const sayOnce: Say = (line) => {
-    if (!said.has(line)) say(`  ${line}`);
-    said.add(line);
+export async function checkNode(api: CheckApi, machine: Machine, print: Print): Promise<boolean> {
+  const printed = new Set<string>();
+  const printOnce: Print = (line) => {
+    if (!printed.has(line)) print(`  ${line}`);
+    printed.add(line);
   };
   const quietUntilMs = nodeHost.clock.nowMs() + CHECK_LIMITS.quietMs;
   const wait = { clock: nodeHost.clock, timeoutMs: CHECK_LIMITS.settleMs, pauseMs: SETUP_LIMITS.pollMs };
   return waitFor({ ...wait, onTimeout: () => false }, async (isLast) => {
-    const report = await attempt(api, machine, sayOnce);
+    const report = await attempt(api, machine, printOnce);
     if (report === undefined) return pending();
     const failure = report.steps.find(({ result }) => result === 'failed');
     // The kubelet has repeated a pull already.
     if (failure !== undefined && failure.step !== 'pull' && !isLast) {
       if (nodeHost.clock.nowMs() > quietUntilMs)
-        sayOnce(`waiting for the step ${failure.step} of the check: ${failure.failed[0]?.cause}`);
+        printOnce(`waiting for the step ${failure.step} of the check: ${failure.failed[0]?.cause}`);
       return pending();
     }
     const notes = report.notes.map((note) => `note: ${note}`);
-    for (const line of [...formatOutline(report.steps), ...notes, ...formatFailures(report.steps)]) say(`  ${line}`);
+    for (const line of [...formatOutline(report.steps), ...notes, ...formatFailures(report.steps)]) print(`  ${line}`);
     return failure === undefined;
   });
 }
 
-async function attempt(api: CheckApi, { name, role }: Machine, say: Say): Promise<Omit<Report, 'result'> | undefined> {
+async function attempt(
+  api: CheckApi,
+  { name, role }: Machine,
+  print: Print,
+): Promise<Omit<Report, 'result'> | undefined> {
   try {
     if (role === 'worker') return { steps: await checkFromNode(api.read, name), notes: [WORKER_NOTE] };
     // A machine without a registry has imported its images.
     const options = { nodes: [name], sample: 1, image: defaultImage(), pullPolicy: 'IfNotPresent' } as const;
-    const report = await runCheck(api, { ...options, timeoutMs: CHECK_LIMITS.setupTimeoutMs, say });
+    const report = await runCheck(api, { ...options, timeoutMs: CHECK_LIMITS.setupTimeoutMs, print });
     if (report.result !== 'skipped') return report;
-    say(`waiting for the node (${report.steps[0]?.skipped[0]?.reason})`);
+    print(`waiting for the node (${report.steps[0]?.skipped[0]?.reason})`);
     return undefined;
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    say(`waiting for the API (${printableProse(messageOf(error))})`);
+    print(`waiting for the API (${printableProse(messageOf(error))})`);
     return undefined;
   }
 }

@@ -6,10 +6,17 @@ import { oldestContainerdFor } from '../../workloads/components.ts';
 import { cgroupDriverOf, formatsIn, newestFormatOf } from './containerd.ts';
 import { conflict, error, warning, withIgnored } from './findings.ts';
 import { checkFirewall } from './firewall.ts';
-import { finalVersionOf, hasEscapes, isInstalledByHand, kubeletReleaseOf, type Lacks, MAX_SKEW } from './lacks.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import { MIB, reservedMibOf } from './memory.ts';
-import { type Facts, type Finding, INSTALLABLE, type Situation } from './model.ts';
+import {
+  finalVersionOf,
+  hasEscapes,
+  isInstalledByHand,
+  kubeletReleaseOf,
+  MAX_SKEW,
+  type MissingPackages,
+} from './missing-packages.ts';
+import { type Facts, type Finding, INSTALLABLE, type SetupState } from './model.ts';
 import { FILES, NODE } from './places.ts';
 import { checkResolver } from './resolver.ts';
 import { isWritable } from './steps.ts';
@@ -17,26 +24,26 @@ import { isWritable } from './steps.ts';
 const PRIVATE_RANGES = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
 
 /** Returns everything that would keep the machine from becoming ready. */
-export const checkMachine = (situation: Situation, lacks: Lacks): readonly Finding[] =>
-  withIgnored(situation.request, [
-    ...checkOwnership(situation),
-    ...checkSystem(situation),
-    ...checkReservation(situation),
-    ...checkNetwork(situation),
-    ...checkResolver(situation.facts),
-    ...checkFirewall(situation),
-    ...checkContainerd(situation.facts),
-    ...checkPrograms(situation, lacks),
+export const checkMachine = (state: SetupState, missingPackages: MissingPackages): readonly Finding[] =>
+  withIgnored(state.request, [
+    ...checkOwnership(state),
+    ...checkSystem(state),
+    ...checkReservation(state),
+    ...checkNetwork(state),
+    ...checkResolver(state.facts),
+    ...checkFirewall(state),
+    ...checkContainerd(state.facts),
+    ...checkPrograms(state, missingPackages),
   ]);
 
 /** A kubelet does not start if nothing is left for Pods. */
-export function checkReservation(situation: Situation): readonly Finding[] {
-  const totalMib = Math.floor(situation.facts.memoryBytes / MIB);
+export function checkReservation(state: SetupState): readonly Finding[] {
+  const totalMib = Math.floor(state.facts.memoryBytes / MIB);
   const text = `--reserved-memory must leave Pods at least a tenth of this machine's ${totalMib} MiB`;
-  return conflict('Mem', reservedMibOf(situation) > 0.9 * totalMib, text);
+  return conflict('Mem', reservedMibOf(state) > 0.9 * totalMib, text);
 }
 
-function checkOwnership({ facts, request, cluster }: Situation): readonly Finding[] {
+function checkOwnership({ facts, request, cluster }: SetupState): readonly Finding[] {
   const { setup } = facts.record;
   const isRenamed = facts.isNode && setup !== undefined && setup.choices.name !== request.name;
   const differs = (name: 'registration' | 'versions' | 'reservedMib'): boolean =>
@@ -73,7 +80,7 @@ function checkOwnership({ facts, request, cluster }: Situation): readonly Findin
   ];
 }
 
-function checkSystem({ facts, request }: Situation): readonly Finding[] {
+function checkSystem({ facts, request }: SetupState): readonly Finding[] {
   const { controllers } = facts;
   const missing = ['cpu', 'cpuset', 'memory', 'pids'].filter((name) => controllers?.includes(name) === false);
   const isSmall = request.role === 'master' && facts.memoryBytes < SETUP_LIMITS.masterMemoryBytes;
@@ -90,7 +97,7 @@ function checkSystem({ facts, request }: Situation): readonly Finding[] {
   ];
 }
 
-function checkNetwork({ facts, cluster, request }: Situation): readonly Finding[] {
+function checkNetwork({ facts, cluster, request }: SetupState): readonly Finding[] {
   const { networks, busyPorts, activeUnits, record } = facts;
   const isLocal = networks.some((network) => network.startsWith(`${cluster.address}/`));
   const isPrivate = (network: string): boolean => PRIVATE_RANGES.some((range) => overlaps(range, network));
@@ -147,15 +154,15 @@ export function checkContainerd(facts: Facts): readonly Finding[] {
 }
 
 /** Returns the problems with the programs that the machine has, or would get. */
-export function checkPrograms(situation: Situation, lacks: Lacks): readonly Finding[] {
-  const { facts, request } = situation;
+export function checkPrograms(state: SetupState, missingPackages: MissingPackages): readonly Finding[] {
+  const { facts, request } = state;
   const problems = [
-    ...INSTALLABLE.flatMap((name) => lacks[name]),
-    ...lacks.packages.map((name) => `${name} is missing`),
+    ...INSTALLABLE.flatMap((name) => missingPackages[name]),
+    ...missingPackages.packages.map((name) => `${name} is missing`),
   ];
   const canInstall = facts.programs.some((name) => name === 'apt-get' || name === 'dnf');
   const remedy = canInstall ? 'add --install, or install them yourself' : 'without apt or dnf, install them yourself';
-  const replaces = (name: 'containerd' | 'runc'): boolean => request.installs && lacks[name].length > 0;
+  const replaces = (name: 'containerd' | 'runc'): boolean => request.installs && missingPackages[name].length > 0;
   const isOfDocker = facts.activeUnits.includes('docker') && !facts.paths.containerd.startsWith('/usr/local/');
   return [
     ...(request.installs ? conflict : error)(
@@ -166,28 +173,28 @@ export function checkPrograms(situation: Situation, lacks: Lacks): readonly Find
     ...conflict(
       'Containerd',
       replaces('containerd') && isOfDocker,
-      `${lacks.containerd[0]}, and Docker uses it. Either remove both (apt-get purge docker.io containerd), or replace them with docker-ce and containerd.io from Docker's repository`,
+      `${missingPackages.containerd[0]}, and Docker uses it. Either remove both (apt-get purge docker.io containerd), or replace them with docker-ce and containerd.io from Docker's repository`,
     ),
     ...(['containerd', 'runc'] as const).flatMap((name) =>
       conflict(
         'Programs',
         replaces(name) && isInstalledByHand(name, facts),
-        `${lacks[name][0]}, but setup does not replace what you have installed by hand; upgrade or remove it`,
+        `${missingPackages[name][0]}, but setup does not replace what you have installed by hand; upgrade or remove it`,
       ),
     ),
-    ...checkVersions(situation, lacks),
+    ...checkVersions(state, missingPackages),
   ];
 }
 
-function checkVersions(situation: Situation, lacks: Lacks): readonly Finding[] {
-  const { facts, request, cluster } = situation;
+function checkVersions(state: SetupState, missingPackages: MissingPackages): readonly Finding[] {
+  const { facts, request, cluster } = state;
   const { versions = {} } = request;
-  const kubelet = finalVersionOf('kubelet', situation, lacks);
-  const runc = finalVersionOf('runc', situation, lacks);
-  const containerd = finalVersionOf('containerd', situation, lacks);
+  const kubelet = finalVersionOf('kubelet', state, missingPackages);
+  const runc = finalVersionOf('runc', state, missingPackages);
+  const containerd = finalVersionOf('containerd', state, missingPackages);
   const oldest = oldestContainerdFor(kubelet[1]);
   const skew = minorOf(cluster.release) - kubelet[1];
-  const isSupported = skew >= 0 && skew <= MAX_SKEW && versions.kubelet?.startsWith(`${kubeletReleaseOf(situation)}.`);
+  const isSupported = skew >= 0 && skew <= MAX_SKEW && versions.kubelet?.startsWith(`${kubeletReleaseOf(state)}.`);
   return [
     ...error(
       'KubeletVersion',

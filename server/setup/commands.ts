@@ -5,15 +5,15 @@ import type { Given } from '../../config/flag.ts';
 import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { generateToken } from '../master/membership/preshared-token.ts';
 import { readRecord } from '../master/state/directory.ts';
-import { apply, assertCanManage, choicesOf, type Means, perform, review, withLedger } from './apply.ts';
+import { apply, assertCanManage, choicesOf, type Dependencies, perform, review, withLedger } from './apply.ts';
 import { areControllersPaused } from './await-node.ts';
 import { describeStages } from './describe.ts';
 import { inspectMachine } from './inspect.ts';
 import { installSteps } from './install.ts';
 import { createJoinCommands, describeJoinCommands, MASTER } from './join-commands.ts';
-import { findLacks } from './lacks.ts';
 import { Ledger } from './ledger.ts';
-import type { Facts, Request, Restore, Role, Say, Situation } from './model.ts';
+import { findMissingPackages } from './missing-packages.ts';
+import type { Facts, Print, Request, Restore, Role, SetupState } from './model.ts';
 import { DATA_DIRECTORY, FILES, NODE, RECORD_FILE } from './places.ts';
 import { planSetup } from './plan.ts';
 import { readRequest, readSecret } from './request.ts';
@@ -22,7 +22,7 @@ import { surveyCluster } from './survey.ts';
 import { planUndo } from './undo.ts';
 
 /** Turns this machine into a master or a worker. Errors: UsageError before anything is written; ExitError. */
-export function setUp(role: Role, given: Given, say: Say): Promise<void> {
+export function setUp(role: Role, given: Given, printLine: Print): Promise<void> {
   return withLedger(async (ledger) => {
     const recorded = ledger.record.setup?.choices;
     // A flag that has kept the node from joining is corrected by leaving it out.
@@ -31,48 +31,54 @@ export function setUp(role: Role, given: Given, say: Say): Promise<void> {
       : recorded && { ...recorded, versions: {}, registration: undefined };
     const defaultName = readRecord(MASTER)?.name ?? hostname().toLowerCase();
     const request = await readRequest(role, given, { earlier, defaultName, read: readSecret });
-    say('Checking this machine');
-    if (request.restore === undefined) await setUpMachine(request, { ledger, say });
-    else await restoreAndSetUp(request.restore, request, { ledger, say });
+    printLine('Checking this machine');
+    if (request.restore === undefined) await setUpMachine(request, { ledger, print: printLine });
+    else await restoreAndSetUp(request.restore, request, { ledger, print: printLine });
     if (role === 'master' && !request.isDryRun && (await areControllersPaused()))
-      say("\nThe controllers are paused. When you have acted on the restore's plan, run keelson controllers resume.");
+      printLine(
+        "\nThe controllers are paused. When you have acted on the restore's plan, run keelson controllers resume.",
+      );
   });
 }
 
-async function restoreAndSetUp(restore: Restore, request: Request, { ledger, say }: Means): Promise<void> {
+async function restoreAndSetUp(
+  restore: Restore,
+  request: Request,
+  { ledger, print: printLine }: Dependencies,
+): Promise<void> {
   const facts = await inspectMachine(ledger.record, request);
   if (!isRestored(restore, facts)) {
-    const situation = await situationOf(request, facts, say);
-    const [plan, means] = [planRestore(restore, situation), { ledger, say, situation }];
-    if (request.isDryRun) await perform(trialOf(restore, situation), means);
-    if (!review(plan, { isDryRun: request.isDryRun, say })) return;
+    const state = await setupStateOf(request, facts, printLine);
+    const [plan, dependencies] = [planRestore(restore, state), { ledger, print: printLine, state }];
+    if (request.isDryRun) await perform(trialOf(restore, state), dependencies);
+    if (!review(plan, { isDryRun: request.isDryRun, print: printLine })) return;
     await ledger.noteRestore(idOf(restore));
-    await apply(plan, means);
+    await apply(plan, dependencies);
     // Without a master, the setup would create an empty cluster.
     if (readRecord(MASTER)?.state !== 'member') throw createFailure('the restore was stopped; repeat this command');
-    say('\nSetting up the restored master');
+    printLine('\nSetting up the restored master');
   }
   // The first start has stored the shared settings.
-  await setUpMachine({ ...request, restore: undefined, clusterSettings: {} }, { ledger, say });
+  await setUpMachine({ ...request, restore: undefined, clusterSettings: {} }, { ledger, print: printLine });
 }
 
-async function setUpMachine(request: Request, { ledger, say }: Means): Promise<void> {
+async function setUpMachine(request: Request, { ledger, print: printLine }: Dependencies): Promise<void> {
   const facts = await inspectMachine(ledger.record, request);
-  const situation = await situationOf(request, facts, say);
-  const { cluster } = situation;
-  say(`  ${request.name} at ${cluster.address}, with Kubernetes ${cluster.release}`);
-  const plan = planSetup(situation);
+  const state = await setupStateOf(request, facts, printLine);
+  const { cluster } = state;
+  printLine(`  ${request.name} at ${cluster.address}, with Kubernetes ${cluster.release}`);
+  const plan = planSetup(state);
   if (!request.installs && plan.findings.some(({ name, level }) => name === 'Programs' && level === 'error'))
-    say(
+    printLine(
       describeStages([
-        { title: '--install would take these steps', steps: installSteps(situation, findLacks(situation)) },
+        { title: '--install would take these steps', steps: installSteps(state, findMissingPackages(state)) },
       ]),
     );
-  if (!review(plan, { isDryRun: request.isDryRun, say })) return;
+  if (!review(plan, { isDryRun: request.isDryRun, print: printLine })) return;
 
   const earlier = ledger.record.setup;
   const { role, clusterSettings } = request;
-  const choices = choicesOf(situation);
+  const choices = choicesOf(state);
   const setup = {
     choices,
     cluster,
@@ -80,17 +86,17 @@ async function setUpMachine(request: Request, { ledger, say }: Means): Promise<v
     unfinished: earlier?.unfinished,
   };
   await ledger.note({ ...setup, isComplete: false });
-  await apply(plan, { ledger, say, situation });
+  await apply(plan, { ledger, print: printLine, state });
   await ledger.note({ ...setup, choices: { ...choices, clusterSettings: {} }, isComplete: true });
   if (role === 'worker' || request.join !== undefined) return;
   if ('backup-url' in clusterSettings)
-    say(`\nKeep a copy of ${FILES.backupKey} outside the cluster. No restore works without it.`);
-  say(`\n${describeJoinCommands(await createJoinCommands(choices))}`);
+    printLine(`\nKeep a copy of ${FILES.backupKey} outside the cluster. No restore works without it.`);
+  printLine(`\n${describeJoinCommands(await createJoinCommands(choices))}`);
 }
 
-async function situationOf(request: Request, facts: Facts, say: Say): Promise<Situation> {
+async function setupStateOf(request: Request, facts: Facts, printLine: Print): Promise<SetupState> {
   const fresh = { token: generateToken(MASTER.random), backupKey: randomBytes(32).toString('base64') };
-  return { request, facts, fresh, ...(await surveyCluster(request, facts, say)) };
+  return { request, facts, fresh, ...(await surveyCluster(request, facts, printLine)) };
 }
 
 /** Prints the commands for further machines. Errors: UsageError, ExitError. */
@@ -104,26 +110,32 @@ export async function printJoinCommands(ttlMs: number, print: (data: unknown, te
 }
 
 /** Undoes the setup, and keeps the data. Errors: UsageError before anything is changed; ExitError. */
-export function undo({ isDryRun, say }: { readonly isDryRun: boolean; readonly say: Say }): Promise<void> {
+export function undo({
+  isDryRun,
+  print: printLine,
+}: {
+  readonly isDryRun: boolean;
+  readonly print: Print;
+}): Promise<void> {
   return withLedger(async (ledger) => {
     const { setup } = ledger.record;
-    if (setup === undefined) return say('There is nothing to undo.');
+    if (setup === undefined) return printLine('There is nothing to undo.');
     const facts = await inspectMachine(ledger.record, setup.choices);
     const plan = planUndo(facts);
-    if (!review(plan, { isDryRun, say })) return;
+    if (!review(plan, { isDryRun, print: printLine })) return;
     await ledger.note({ ...setup, isComplete: false });
-    await apply(plan, { ledger, say });
+    await apply(plan, { ledger, print: printLine });
     await ledger.note(undefined);
     const { name, role } = setup.choices;
     const hasData = role === 'master' && facts.master !== 'none';
-    say("\nThe setup is undone. A reboot also removes the Pod network's packet filters.");
+    printLine("\nThe setup is undone. A reboot also removes the Pod network's packet filters.");
     if (hasData)
-      say(
+      printLine(
         `The data stays in ${DATA_DIRECTORY}. Unless the master was removed, sudo keelson setup master starts it again.`,
       );
     if (hasData || facts.isNode)
-      say('If this machine is still in its cluster and should leave it for good, run on a remaining master:');
-    if (hasData) say(`  sudo keelson cluster remove ${name}`);
-    if (facts.isNode) say(`  kubectl delete node ${name}`);
+      printLine('If this machine is still in its cluster and should leave it for good, run on a remaining master:');
+    if (hasData) printLine(`  sudo keelson cluster remove ${name}`);
+    if (facts.isNode) printLine(`  kubectl delete node ${name}`);
   });
 }

@@ -3,7 +3,7 @@
 import { isOlder, type Version } from '../../base/semantic-version.ts';
 import { publicFile } from './contents.ts';
 import { formatCredentials } from './credentials.ts';
-import type { Facts, FileSpec, Situation } from './model.ts';
+import type { Facts, FileSpec, SetupState } from './model.ts';
 import { FILES, NODE } from './places.ts';
 import { isWritable, when } from './steps.ts';
 
@@ -33,10 +33,10 @@ const DROP_IN = publicFile(FILES.containerdDropIn, [
 ]);
 
 /** Returns the files for a containerd of this version. A configuration of the user's is kept. */
-export const containerdFiles = (situation: Situation, version: Version): readonly FileSpec[] => [
-  ...when(isWritable(situation.facts, FILES.containerd), configOf(situation.facts, version)),
+export const containerdFiles = (state: SetupState, version: Version): readonly FileSpec[] => [
+  ...when(isWritable(state.facts, FILES.containerd), configOf(state.facts, version)),
   DROP_IN,
-  ...proxyFile(situation),
+  ...proxyFile(state),
 ];
 
 /** Returns the cgroup driver of containerd, which the kubelet must share. */
@@ -78,7 +78,7 @@ export const formatsIn = (text: string): readonly number[] =>
   (text.match(/(?<=^ *version *= *)\d+/gm) ?? []).map(Number);
 
 /** A node that has pulled its images without a proxy gets none later. The URLs may contain a password. */
-function proxyFile({ facts, cluster }: Situation): readonly FileSpec[] {
+function proxyFile({ facts, cluster }: SetupState): readonly FileSpec[] {
   const { NO_PROXY = '', ...proxies } = facts.proxy;
   const isWanted = FILES.proxy in facts.hashes || (!facts.isNode && !facts.containerd.hasProxy);
   const direct = [NO_PROXY, 'localhost', '127.0.0.1', '.svc', '.cluster.local', ...cluster.ranges];

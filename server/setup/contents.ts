@@ -1,7 +1,7 @@
 /** The contents of the files that setup writes. */
 
 import { IPV6_POD_RANGE, SETUP_DEFAULTS } from '../../config/setup-flags.ts';
-import type { ClusterView, FileSpec, Request, Situation, Texts } from './model.ts';
+import type { ClusterView, FileSpec, Request, SetupState, Texts } from './model.ts';
 import { BALANCER, DATA_DIRECTORY, FILES, LEARNED_SERVERS, SERVICE_USER } from './places.ts';
 import { when } from './steps.ts';
 
@@ -32,7 +32,7 @@ export const bootstrapSettings = ({ clusterSettings }: Request, address: string)
 });
 
 /** Returns a master's configuration with further settings. */
-export function masterConfig({ request, cluster }: Situation, further: Texts): FileSpec {
+export function masterConfig({ request, cluster }: SetupState, further: Texts): FileSpec {
   const settings = {
     'data-dir': DATA_DIRECTORY,
     name: request.name,

@@ -1,12 +1,12 @@
 import { formatCidr, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { warning } from './findings.ts';
-import type { Finding, Situation } from './model.ts';
+import type { Finding, SetupState } from './model.ts';
 
 /**
  * Returns the commands that open an active firewall for the cluster. Open ports are not enough, because the machine
  * also forwards its Pods' packets. Setup runs none of them: only the user knows which networks to trust.
  */
-export function checkFirewall({ facts, cluster }: Situation): readonly Finding[] {
+export function checkFirewall({ facts, cluster }: SetupState): readonly Finding[] {
   const range = parseCidr(facts.networks.find((each) => each.startsWith(`${cluster.address}/`)) ?? '');
   const network = range === undefined ? cluster.address : formatCidr(range);
   const sources = [network, ...cluster.ranges];

@@ -4,9 +4,9 @@ import { minorOf, RELEASES, type Release } from '../../apiserver/scheme/releases
 import { COMPONENTS, downloadsOf, type Program, type ProgramName, packagesOf } from '../../workloads/components.ts';
 import { CONTAINERD_UNIT } from './containerd.ts';
 import { publicFile } from './contents.ts';
-import { kubeletReleaseOf, type Lacks, wantedVersionOf } from './lacks.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Choices, Facts, FileSpec, Situation, Step } from './model.ts';
+import { kubeletReleaseOf, type MissingPackages, wantedVersionOf } from './missing-packages.ts';
+import type { Choices, Facts, FileSpec, SetupState, Step } from './model.ts';
 import { DOWNLOADS, FILES } from './places.ts';
 import { curl, optional, remove, run, when, write } from './steps.ts';
 
@@ -21,22 +21,25 @@ type Source = Pick<Choices, 'mirror'>;
 export const hasApt = ({ programs }: Facts): boolean => programs.includes('apt-get');
 
 /** Returns the steps for a machine without Pods. It can do with an old runc if no new one can be had. */
-export function installSteps(situation: Situation, lacks: Lacks): readonly Step[] {
-  const { facts, request } = situation;
+export function installSteps(state: SetupState, missing: MissingPackages): readonly Step[] {
+  const { facts, request } = state;
   const isRuncOptional = facts.programs.includes('runc') && request.versions?.runc === undefined;
-  const required = isRuncOptional ? { ...lacks, runc: [] } : lacks;
-  const runc = [...fetchSteps('runc', situation), ...placeRunc(situation)];
+  const required = isRuncOptional ? { ...missing, runc: [] } : missing;
+  const runc = [...fetchSteps('runc', state), ...placeRunc(state)];
   return [
-    ...basicSteps(situation, lacks),
-    ...when(lacks.kubelet.length > 0, ...sourceSteps(situation)),
-    ...when(isRuncOptional && lacks.runc.length > 0, optional(runc, `${lacks.runc.join()}, and stays`)),
-    ...downloadSteps(situation, required),
-    ...replaceSteps(situation, required),
+    ...basicSteps(state, missing),
+    ...when(missing.kubelet.length > 0, ...sourceSteps(state)),
+    ...when(isRuncOptional && missing.runc.length > 0, optional(runc, `${missing.runc.join()}, and stays`)),
+    ...downloadSteps(state, required),
+    ...replaceSteps(state, required),
   ];
 }
 
 /** Returns the steps that install the distribution's packages. */
-export function basicSteps({ facts }: Situation, { containerd, runc, kubelet, packages }: Lacks): readonly Step[] {
+export function basicSteps(
+  { facts }: SetupState,
+  { containerd, runc, kubelet, packages }: MissingPackages,
+): readonly Step[] {
   const tools = when(containerd.length + runc.length + kubelet.length > 0, 'curl', 'tar');
   const wanted = [...packages, ...tools.filter((name) => !facts.programs.includes(name))];
   if (wanted.length === 0) return [];
@@ -45,9 +48,9 @@ export function basicSteps({ facts }: Situation, { containerd, runc, kubelet, pa
 }
 
 /** Returns the steps that select Kubernetes' packages. The key is fetched each time, because its copies expire. */
-export function sourceSteps(situation: Situation): readonly Step[] {
-  const { request, facts } = situation;
-  const release = kubeletReleaseOf(situation);
+export function sourceSteps(state: SetupState): readonly Step[] {
+  const { request, facts } = state;
+  const release = kubeletReleaseOf(state);
   if (!hasApt(facts)) return [write(dnfSource(request, release))];
   return [
     keyStep(request, release),
@@ -67,17 +70,17 @@ function keyStep(source: Source, release: Release): Step {
 }
 
 /** Returns the steps that fetch and verify programs, and change none. */
-export const downloadSteps = (situation: Situation, lacks: Lacks): readonly Step[] => [
-  ...when(lacks.containerd.length > 0, ...fetchSteps('containerd', situation)),
-  ...when(lacks.runc.length > 0, ...fetchSteps('runc', situation)),
-  ...when(lacks.kubelet.length > 0 && situation.facts.isNode, ...kubernetesSteps(situation, { onlyDownloads: true })),
+export const downloadSteps = (state: SetupState, missing: MissingPackages): readonly Step[] => [
+  ...when(missing.containerd.length > 0, ...fetchSteps('containerd', state)),
+  ...when(missing.runc.length > 0, ...fetchSteps('runc', state)),
+  ...when(missing.kubelet.length > 0 && state.facts.isNode, ...kubernetesSteps(state, { onlyDownloads: true })),
 ];
 
 /** Returns the steps that put the downloaded programs in place. */
-export const replaceSteps = (situation: Situation, lacks: Lacks): readonly Step[] => [
-  ...when(lacks.containerd.length > 0, ...placeContainerd(situation)),
-  ...when(lacks.runc.length > 0, ...placeRunc(situation)),
-  ...when(lacks.kubelet.length > 0, ...kubernetesSteps(situation, { onlyDownloads: false })),
+export const replaceSteps = (state: SetupState, missing: MissingPackages): readonly Step[] => [
+  ...when(missing.containerd.length > 0, ...placeContainerd(state)),
+  ...when(missing.runc.length > 0, ...placeRunc(state)),
+  ...when(missing.kubelet.length > 0, ...kubernetesSteps(state, { onlyDownloads: false })),
 ];
 
 export const aptSource = (source: Source, release: Release): FileSpec =>
@@ -95,26 +98,26 @@ export const aptInstall = (...args: readonly string[]): readonly Step[] => [
   run('apt-get', 'install', '--yes', '-o', `Dpkg::Options::=${KEEP_FILES}`, ...args),
 ];
 
-function filesOf(name: ProgramName, situation: Situation) {
-  const version = wantedVersionOf(name, situation).join('.');
+function filesOf(name: ProgramName, state: SetupState) {
+  const version = wantedVersionOf(name, state).join('.');
   const program: Program = COMPONENTS.programs[name];
-  const { architecture } = situation.facts;
+  const { architecture } = state.facts;
   const { file, checksums } = program.filesOf(version, architecture);
-  const base = urlOf(situation.request, downloadsOf(name, version));
-  const [, chosen] = situation.request.versions?.[name]?.split('@sha256:') ?? [];
+  const base = urlOf(state.request, downloadsOf(name, version));
+  const [, chosen] = state.request.versions?.[name]?.split('@sha256:') ?? [];
   const sha256 = chosen ?? (version === program.version ? program.sha256[architecture] : undefined);
   return { url: `${base}/${file}`, checksumsUrl: `${base}/${checksums}`, path: `${DOWNLOADS}/${file}`, sha256 };
 }
 
-function fetchSteps(name: ProgramName, situation: Situation): readonly Step[] {
-  const { url, checksumsUrl, path, sha256 } = filesOf(name, situation);
+function fetchSteps(name: ProgramName, state: SetupState): readonly Step[] {
+  const { url, checksumsUrl, path, sha256 } = filesOf(name, state);
   const list = `${DOWNLOADS}/checksums`;
   if (sha256 !== undefined) return [download(url, path), { type: 'verify', path, expected: { sha256 } }];
   return [download(url, path), download(checksumsUrl, list), { type: 'verify', path, expected: { list } }];
 }
 
-function placeContainerd(situation: Situation): readonly Step[] {
-  const { path } = filesOf('containerd', situation);
+function placeContainerd(state: SetupState): readonly Step[] {
+  const { path } = filesOf('containerd', state);
   return [
     write(publicFile(FILES.unpacking, [])),
     write(CONTAINERD_UNIT),
@@ -126,8 +129,8 @@ function placeContainerd(situation: Situation): readonly Step[] {
 }
 
 /** Running containers use runc for each probe, so it is replaced in one step. */
-function placeRunc(situation: Situation): readonly Step[] {
-  const { path } = filesOf('runc', situation);
+function placeRunc(state: SetupState): readonly Step[] {
+  const { path } = filesOf('runc', state);
   return [
     run('install', '-D', path, `${RUNC}.new`),
     run('sync', `${RUNC}.new`),
@@ -139,7 +142,7 @@ function placeRunc(situation: Situation): readonly Step[] {
 
 /** The packages are held, because a node is drained before its kubelet is upgraded. */
 function kubernetesSteps(
-  { facts, request }: Situation,
+  { facts, request }: SetupState,
   { onlyDownloads }: { onlyDownloads: boolean },
 ): readonly Step[] {
   const version = request.versions?.kubelet;

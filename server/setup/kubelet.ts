@@ -4,7 +4,7 @@ import type { Version } from '../../base/semantic-version.ts';
 import { cgroupDriverOf } from './containerd.ts';
 import { publicFile } from './contents.ts';
 import { reservedMibOf } from './memory.ts';
-import type { FileSpec, Request, Situation, Texts } from './model.ts';
+import type { FileSpec, Request, SetupState, Texts } from './model.ts';
 import { BALANCER, FILES, NODE } from './places.ts';
 import { when } from './steps.ts';
 import type { SetupToken } from './token.ts';
@@ -27,15 +27,15 @@ export function masterLabelsOf({ registration, isSchedulable }: Request): Texts 
 }
 
 /** Returns the files for a kubelet of this version. From 1.38 on, only containerd names the cgroup driver. */
-export const kubeletFiles = (situation: Situation, [, minor]: Version): readonly FileSpec[] => [
-  kubeletDefaults(situation, situation.facts.kubeletSettings),
-  publicFile(FILES.kubelet, [...KIND, ...when(minor < 38, `cgroupDriver: ${cgroupDriverOf(situation.facts)}`)]),
+export const kubeletFiles = (state: SetupState, [, minor]: Version): readonly FileSpec[] => [
+  kubeletDefaults(state, state.facts.kubeletSettings),
+  publicFile(FILES.kubelet, [...KIND, ...when(minor < 38, `cgroupDriver: ${cgroupDriverOf(state.facts)}`)]),
 ];
 
 /** A drop-in overrides the cluster's ConfigMap, so this leaves out the subjects that the user's `settings` cover. */
-export function kubeletDefaults(situation: Situation, settings: string): FileSpec {
+export function kubeletDefaults(state: SetupState, settings: string): FileSpec {
   const isFree = (names: string): boolean => !new RegExp(`^[^#\\n]*\\b(?:${names})"?:(?! "?0s)`, 'm').test(settings);
-  const reservedMib = reservedMibOf(situation);
+  const reservedMib = reservedMibOf(state);
   return publicFile(FILES.kubeletDefaults, [
     ...KIND,
     'failSwapOn: false',

@@ -1,7 +1,7 @@
 /** The memory that Pods may not use. The master is no Pod, so the scheduler does not count it. */
 
 import { publicFile } from './contents.ts';
-import type { Choices, Facts, FileSpec, Role, Situation } from './model.ts';
+import type { Choices, Facts, FileSpec, Role, SetupState } from './model.ts';
 import { FILES } from './places.ts';
 import { when } from './steps.ts';
 
@@ -18,24 +18,21 @@ function defaultReservedMib(role: Role, facts: Facts): number {
 }
 
 /** A kubelet that restarts rejects the Pods that no longer fit, so only an update gives an existing node the default. */
-export const reservationOf = ({ request, facts }: Situation): Choices['reservedMib'] =>
+export const reservationOf = ({ request, facts }: SetupState): Choices['reservedMib'] =>
   request.reservedMib ?? (facts.isNode ? undefined : 'default');
 
 /** Returns the amount that is reserved. */
-export function reservedMibOf(situation: Situation): number {
-  const chosen = reservationOf(situation) ?? 0;
-  return chosen === 'default' ? defaultReservedMib(situation.request.role, situation.facts) : chosen;
+export function reservedMibOf(state: SetupState): number {
+  const chosen = reservationOf(state) ?? 0;
+  return chosen === 'default' ? defaultReservedMib(state.request.role, state.facts) : chosen;
 }
 
 /** Returns the drop-ins that keep the kernel from reclaiming the reserved memory. */
-export function protectionFiles(situation: Situation): readonly FileSpec[] {
-  const reservedMib = reservedMibOf(situation);
+export function protectionFiles(state: SetupState): readonly FileSpec[] {
+  const reservedMib = reservedMibOf(state);
   const masterMib = Math.floor(reservedMib / 2);
   return [
     publicFile(FILES.systemMemory, ['[Slice]', `MemoryMin=${reservedMib}M`]),
-    ...when(
-      situation.request.role === 'master',
-      publicFile(FILES.masterMemory, ['[Service]', `MemoryMin=${masterMib}M`]),
-    ),
+    ...when(state.request.role === 'master', publicFile(FILES.masterMemory, ['[Service]', `MemoryMin=${masterMib}M`])),
   ];
 }

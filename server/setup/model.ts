@@ -4,7 +4,7 @@ import type { SetupToken } from './token.ts';
 
 export type Role = 'master' | 'worker';
 export type Texts = Readonly<Record<string, string>>;
-export type Say = (line: string) => void;
+export type Print = (line: string) => void;
 
 /** The programs whose versions a user can choose. */
 export const INSTALLABLE = ['containerd', 'runc', 'kubelet'] as const;
@@ -163,7 +163,7 @@ export interface Facts {
 }
 
 /** Everything that a plan depends on. */
-export interface Situation {
+export interface SetupState {
   readonly request: Request;
   readonly facts: Facts;
   readonly cluster: ClusterView;

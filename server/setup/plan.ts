@@ -7,33 +7,33 @@ import { formatCredentials } from './credentials.ts';
 import { conflict, warning } from './findings.ts';
 import { installSteps } from './install.ts';
 import { kubeletFiles } from './kubelet.ts';
-import { finalVersionOf, findLacks, type Lacks } from './lacks.ts';
-import type { Facts, FileSpec, Finding, Plan, Situation, Stage, Step } from './model.ts';
+import { finalVersionOf, findMissingPackages, type MissingPackages } from './missing-packages.ts';
+import type { Facts, FileSpec, Finding, Plan, SetupState, Stage, Step } from './model.ts';
 import { FILES, NODE } from './places.ts';
 import { allowedStages, changedFiles, control, serviceSteps, systemSteps } from './services.ts';
 import { hashOf, isWritable, remove, run, stateOf, task, when, write } from './steps.ts';
 import { podNetworkRemoval } from './undo.ts';
 
 /** Returns the steps from the machine's state to a ready master or worker. It does no I/O. */
-export function planSetup(situation: Situation): Plan {
-  const { request, facts, cluster } = situation;
-  const lacks = findLacks(situation);
+export function planSetup(state: SetupState): Plan {
+  const { request, facts, cluster } = state;
+  const missing = findMissingPackages(state);
   const isMaster = request.role === 'master';
-  const isNewContainerd = request.installs && lacks.containerd.length > 0;
-  const containerd = containerdFiles(situation, finalVersionOf('containerd', situation, lacks));
+  const isNewContainerd = request.installs && missing.containerd.length > 0;
+  const containerd = containerdFiles(state, finalVersionOf('containerd', state, missing));
   const wanted: readonly Stage[] = [
-    { title: 'Installing programs', steps: when(request.installs, ...installSteps(situation, lacks)) },
-    { title: 'Configuring the system', steps: systemSteps(situation) },
+    { title: 'Installing programs', steps: when(request.installs, ...installSteps(state, missing)) },
+    { title: 'Configuring the system', steps: systemSteps(state) },
     {
       title: 'Starting containerd',
       steps: serviceSteps(facts, 'containerd', { files: containerd, isStale: isNewContainerd }),
     },
-    { title: 'Starting the master', steps: isMaster ? masterSteps(situation) : [] },
+    { title: 'Starting the master', steps: isMaster ? masterSteps(state) : [] },
     {
       title: 'Starting the balancer',
       steps: serviceSteps(facts, 'keelson-balance', { files: [balancerConfig(cluster)] }),
     },
-    { title: 'Joining as a node', steps: nodeSteps(situation, lacks) },
+    { title: 'Joining as a node', steps: nodeSteps(state, missing) },
     {
       title: 'Waiting for the node',
       steps: [
@@ -45,7 +45,7 @@ export function planSetup(situation: Situation): Plan {
     },
   ];
   return {
-    findings: [...checkMachine(situation, lacks), ...checkFiles(situation, wanted)],
+    findings: [...checkMachine(state, missing), ...checkFiles(state, wanted)],
     stages: allowedStages(facts, wanted),
   };
 }
@@ -54,9 +54,9 @@ export function planSetup(situation: Situation): Plan {
  * A master's first start has a configuration of its own. The lasting one has no shared settings, which would override
  * `keelson config set`, and has `join` without a token, so that an emptied disk never creates a second cluster.
  */
-function masterSteps(situation: Situation): readonly Step[] {
-  const { request, facts, cluster, credentials } = situation;
-  const lasting = masterConfig(situation, { join: cluster.apiUrls.join() });
+function masterSteps(state: SetupState): readonly Step[] {
+  const { request, facts, cluster, credentials } = state;
+  const lasting = masterConfig(state, { join: cluster.apiUrls.join() });
   const text = formatCredentials(credentials ?? {});
   const variables = when<FileSpec>(text !== '', { path: FILES.credentials, text, mode: 0o600 });
   const start = (...files: readonly FileSpec[]) =>
@@ -65,7 +65,7 @@ function masterSteps(situation: Situation): readonly Step[] {
   if (!isFirstStart(facts)) return [...start(lasting), ...last];
   if (cluster.caHash === undefined)
     return [
-      ...start(...bootstrapFiles(situation)),
+      ...start(...bootstrapFiles(state)),
       task('finish-bootstrap'),
       write(lasting),
       control('restart', 'keelson-server'),
@@ -75,7 +75,7 @@ function masterSteps(situation: Situation): readonly Step[] {
     ];
   const { join } = request;
   const token = join === undefined ? [] : [secretFile(FILES.token, tokenText(join.token))];
-  const first = masterConfig(situation, { join: (join?.urls ?? cluster.apiUrls).join(), 'token-file': FILES.token });
+  const first = masterConfig(state, { join: (join?.urls ?? cluster.apiUrls).join(), 'token-file': FILES.token });
   return [...start(...token, first), write(lasting), remove(FILES.token), ...last];
 }
 
@@ -83,8 +83,8 @@ function masterSteps(situation: Situation): readonly Step[] {
 const isFirstStart = (facts: Facts): boolean => facts.master === 'none' || FILES.token in facts.hashes;
 
 /** With a pre-shared token, the master prints no token of its own into the journal. An existing key is never replaced. */
-function bootstrapFiles(situation: Situation): readonly FileSpec[] {
-  const { request, facts, cluster, fresh } = situation;
+function bootstrapFiles(state: SetupState): readonly FileSpec[] {
+  const { request, facts, cluster, fresh } = state;
   const secrets = [
     secretFile(FILES.token, fresh.token),
     ...when('backup-url' in request.clusterSettings, secretFile(FILES.backupKey, fresh.backupKey)),
@@ -95,12 +95,12 @@ function bootstrapFiles(situation: Situation): readonly FileSpec[] {
     [RELEASE_FLAG]: cluster.release,
     ...bootstrapSettings(request, cluster.address),
   };
-  return [...secrets.filter(({ path }) => !(path in facts.hashes)), masterConfig(situation, settings)];
+  return [...secrets.filter(({ path }) => !(path in facts.hashes)), masterConfig(state, settings)];
 }
 
-function nodeSteps(situation: Situation, lacks: Lacks): readonly Step[] {
-  const { facts, request } = situation;
-  const files = kubeletFiles(situation, finalVersionOf('kubelet', situation, lacks));
+function nodeSteps(state: SetupState, missing: MissingPackages): readonly Step[] {
+  const { facts, request } = state;
+  const files = kubeletFiles(state, finalVersionOf('kubelet', state, missing));
   const join = [
     ...changedFiles(facts, files).map(write),
     control('enable', 'kubelet'),
@@ -115,7 +115,7 @@ function nodeSteps(situation: Situation, lacks: Lacks): readonly Step[] {
 }
 
 /** An edited file may stay as long as setup has nothing new to put into it. */
-function checkFiles({ facts, request }: Situation, stages: readonly Stage[]): readonly Finding[] {
+function checkFiles({ facts, request }: SetupState, stages: readonly Stage[]): readonly Finding[] {
   const writes = stages.flatMap(({ steps }) => steps).filter((step) => step.type === 'write');
   const blocked = new Set(writes.map(({ path }) => path).filter((path) => !isWritable(facts, path)));
   const { kubeconfig } = facts.administrator;

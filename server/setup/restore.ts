@@ -1,7 +1,7 @@
 /** Plans the restore that precedes the setup of a master. It does no I/O. */
 
 import { conflict } from './findings.ts';
-import type { Facts, Plan, Restore, Situation, Step, Texts } from './model.ts';
+import type { Facts, Plan, Restore, SetupState, Step, Texts } from './model.ts';
 import { DATA_DIRECTORY, FILES } from './places.ts';
 import { planSetup } from './plan.ts';
 import { ADD_USER } from './services.ts';
@@ -15,8 +15,8 @@ export const isRestored = (restore: Restore, facts: Facts): boolean =>
   facts.master === 'member' && facts.record.restoring === idOf(restore);
 
 /** Returns the steps to a restored master that has started once, with the findings of the setup that follows. */
-export function planRestore(restore: Restore, situation: Situation): Plan {
-  const { facts, request } = situation;
+export function planRestore(restore: Restore, state: SetupState): Plan {
+  const { facts, request } = state;
   // `keelson server --restore` itself replaces a point that it has rejected.
   const hasData = facts.master !== 'none' || (facts.hasStore && restore.source.type === 'snapshot');
   const isOccupied = hasData && facts.record.restoring !== idOf(restore) && !request.isDryRun;
@@ -28,7 +28,7 @@ export function planRestore(restore: Restore, situation: Situation): Plan {
     ...when(facts.activeUnits.includes('keelson-server'), run('systemctl', 'stop', 'keelson-server')),
     ...leftovers.map(remove),
     ...when(!facts.hasStore, ...snapshotSteps(restore, { isDryRun: false })),
-    serverStep(restore, situation, '--exit-when-ready'),
+    serverStep(restore, state, '--exit-when-ready'),
   ];
   return {
     findings: [
@@ -37,15 +37,15 @@ export function planRestore(restore: Restore, situation: Situation): Plan {
         isOccupied,
         `${DATA_DIRECTORY} has data; if the cluster is lost, stop every master and set its data aside (docs/backup/recovery.md)`,
       ),
-      ...planSetup({ ...situation, facts: { ...facts, hashes, master: 'member' } }).findings,
+      ...planSetup({ ...state, facts: { ...facts, hashes, master: 'member' } }).findings,
     ],
     stages: [{ title: 'Restoring the cluster', steps }],
   };
 }
 
 /** Returns the command that prints the restore's own plan, and changes nothing. */
-export const trialOf = (restore: Restore, situation: Situation): Step =>
-  snapshotSteps(restore, { isDryRun: true })[0] ?? serverStep(restore, situation, '--dry-run');
+export const trialOf = (restore: Restore, state: SetupState): Step =>
+  snapshotSteps(restore, { isDryRun: true })[0] ?? serverStep(restore, state, '--dry-run');
 
 function snapshotSteps({ source, keys }: Restore, { isDryRun }: { readonly isDryRun: boolean }): readonly Step[] {
   if (source.type !== 'snapshot') return [];
@@ -54,8 +54,8 @@ function snapshotSteps({ source, keys }: Restore, { isDryRun }: { readonly isDry
   return [{ type: 'keelson', args, isQuiet: !isDryRun }];
 }
 
-function serverStep({ source, keys, switches }: Restore, situation: Situation, mode: string): Step {
-  const { request, cluster } = situation;
+function serverStep({ source, keys, switches }: Restore, state: SetupState, mode: string): Step {
+  const { request, cluster } = state;
   const settings: Texts = {
     ...(source.type === 'snapshot' ? { init: 'true' } : { restore: source.point, 'backup-key-file': keys }),
     ...(source.type === 'archive' && source.timeline !== '' && { 'restore-timeline': source.timeline }),

@@ -2,7 +2,7 @@
 
 import { MODULES, sysctlConfig } from './contents.ts';
 import { protectionFiles } from './memory.ts';
-import type { Facts, FileSpec, Situation, Stage, Step } from './model.ts';
+import type { Facts, FileSpec, SetupState, Stage, Step } from './model.ts';
 import { DATA_DIRECTORY, FILES, SERVICE_USER } from './places.ts';
 import { hashOf, isWritable, run, when, write } from './steps.ts';
 
@@ -17,11 +17,11 @@ export const ADD_USER = run(
 );
 
 /** Returns the steps that configure the kernel and systemd. */
-export function systemSteps(situation: Situation): readonly Step[] {
-  const { facts, cluster } = situation;
+export function systemSteps(state: SetupState): readonly Step[] {
+  const { facts, cluster } = state;
   return [
     ...when(!facts.hasServiceUser, ADD_USER),
-    ...changedFiles(facts, [MODULES, sysctlConfig(cluster), ...protectionFiles(situation)]).map(write),
+    ...changedFiles(facts, [MODULES, sysctlConfig(cluster), ...protectionFiles(state)]).map(write),
     ...when(facts.missingModules.length > 0, run('modprobe', '--all', ...facts.missingModules)),
     run('/lib/systemd/systemd-sysctl', FILES.sysctl),
     run('systemctl', 'daemon-reload'),

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { pending, waitFor } from '../host/wait.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Say } from './model.ts';
+import type { Print } from './model.ts';
 import { printedWait } from './wait.ts';
 
 /** Docker's shims have another namespace. */
@@ -13,10 +13,10 @@ const CONTROL_GROUP = /:\/system\.slice\/containerd\.service$/m;
  * Kills the remaining shims of Pods, and their containers. They outlast containerd, and kubeadm misses a sandbox that
  * the kubelet was creating or removing when it stopped. Errors: ExitError.
  */
-export function killShims(say: Say): Promise<void> {
+export function killShims(print: Print): Promise<void> {
   let pids = findShims();
   for (const pid of pids) kill(pid);
-  return waitFor(printedWait(say, SETUP_LIMITS.exitMs, 'they may be blocked on a volume'), async () => {
+  return waitFor(printedWait(print, SETUP_LIMITS.exitMs, 'they may be blocked on a volume'), async () => {
     pids = pids.filter((pid) => existsSync(`/proc/${pid}`));
     return pids.length === 0 ? undefined : pending("the Pods' last processes");
   });

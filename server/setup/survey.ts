@@ -12,7 +12,7 @@ import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { API_SERVERS_SLICE, serversIn } from '../../kube-client/endpoint-slice.ts';
 import { withArchive } from '../archive/open.ts';
 import { nodeHost } from '../host/node.ts';
-import { askInTurn, findCluster, type JoinTarget, mastersTrust, requestGrant } from '../master/membership/client.ts';
+import { askAnyMaster, findCluster, type JoinTarget, mastersTrust, requestGrant } from '../master/membership/client.ts';
 import { captureValue } from '../master/settings/convert.ts';
 import { addressesOf } from '../master/state/derived-settings.ts';
 import { hasStore, type MasterRecord, pathsOf, requireRecord } from '../master/state/directory.ts';
@@ -28,19 +28,19 @@ import { isReady } from '../nodes/pod-state.ts';
 import { bootstrapSettings } from './contents.ts';
 import { credentialsIn } from './credentials.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { ClusterView, Facts, Request, Say, Situation } from './model.ts';
+import type { ClusterView, Facts, Print, Request, SetupState } from './model.ts';
 import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
 import { query } from './program.ts';
 import { readIfAny } from './read.ts';
 import { rejectToken, type SetupToken } from './token.ts';
 
-type Survey = Pick<Situation, 'cluster' | 'credentials'>;
+type Survey = Pick<SetupState, 'cluster' | 'credentials'>;
 type Target = JoinTarget & { readonly token: SetupToken };
 
 const SERVICES = 'service-cluster-ip-range';
 
 /** Returns the cluster. A machine that has joined needs no valid token. Errors: UsageError, ExitError. */
-export async function surveyCluster(request: Request, facts: Facts, say: Say): Promise<Survey> {
+export async function surveyCluster(request: Request, facts: Facts, print: Print): Promise<Survey> {
   const { role, join, credentials } = request;
   const earlier = facts.record.setup;
   if (earlier !== undefined && earlier.choices.role !== role)
@@ -59,7 +59,7 @@ export async function surveyCluster(request: Request, facts: Facts, say: Say): P
       throw new UsageError('this machine belongs to a cluster; add --join and a token, or run sudo keelson setup undo');
     return { cluster: await surveyNew(request, facts), credentials };
   }
-  const onWaiting = (awaited: string): void => say(`  waiting for ${awaited}`);
+  const onWaiting = (awaited: string): void => print(`  waiting for ${awaited}`);
   const target = { host: nodeHost, urls: join.urls, token: join.token, onWaiting, reachMs: SETUP_LIMITS.reachMs };
   return role === 'master' ? surveyAsMaster(request, target) : surveyAsWorker(request, target);
 }
@@ -165,7 +165,7 @@ export async function connectWithToken(target: Target) {
   const access = { ...mastersTrust(caPem), token: `${id}.${secret}` };
   const get = async (path: string) => {
     const send = (url: string) => nodeHost.send(access, { ...MASTER_REQUEST, url: url + path });
-    const { status, text } = await askInTurn(target, send);
+    const { status, text } = await askAnyMaster(target, send);
     if (status === 401) throw rejectToken('is wrong, has expired or was deleted');
     return status === 200 ? JSON.parse(text) : {};
   };

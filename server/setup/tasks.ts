@@ -20,7 +20,7 @@ import { allowLearning, createNodeToken, MASTER } from './join-commands.ts';
 import { CONTROL_PLANE, joinConfig, kubeletDefaults, masterLabelsOf, masterTaintsOf } from './kubelet.ts';
 import type { Ledger } from './ledger.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Request, Say, Situation, Task, Update } from './model.ts';
+import type { Print, Request, SetupState, Task, Update } from './model.ts';
 import { connectAsKubelet } from './node-api.ts';
 import { BALANCER, FILES, NODE, RUN_DIRECTORY } from './places.ts';
 import { execute, keelson, query } from './program.ts';
@@ -30,13 +30,13 @@ import { connectWithToken } from './survey.ts';
 import type { SetupToken } from './token.ts';
 import { updateKubeProxy } from './update/addons.ts';
 import { drain } from './update/drain.ts';
+import { awaitMasters } from './update/restart-lock.ts';
 import { returnToService } from './update/service.ts';
-import { awaitMasters } from './update/turn.ts';
 import { MASTER_RETRIES, printedWait } from './wait.ts';
 
-interface Context extends Situation {
+interface Context extends SetupState {
   readonly ledger: Ledger;
-  readonly say: Say;
+  readonly print: Print;
 }
 
 /** What --dry-run prints for each task, and its work. Errors: ExitError. */
@@ -55,24 +55,25 @@ export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: 
   label: { text: `label the node ${CONTROL_PLANE}`, run: labelNode },
   'await-node': {
     text: 'wait until the node and its critical Pods are ready, and check it',
-    run: ({ request, say }) => awaitNode(request, say),
+    run: ({ request, print }) => awaitNode(request, print),
   },
   annotate: { text: "record this version in the node's annotations", run: annotateNode },
   'await-masters': {
     text: 'wait until the other masters are ready',
-    run: ({ request, say }) => awaitMasters(updateOf(request), say),
+    run: ({ request, print }) => awaitMasters(updateOf(request), print),
   },
   drain: {
     text: 'cordon the node, and evict its Pods as their disruption budgets allow',
-    run: ({ request, say }) => drain(connectAsKubelet(), request.name, { say, timeoutMs: updateOf(request).timeoutMs }),
+    run: ({ request, print }) =>
+      drain(connectAsKubelet(), request.name, { print, timeoutMs: updateOf(request).timeoutMs }),
   },
   'kube-proxy': {
     text: 'give kube-proxy the newest known patch, unless you have chosen its image',
-    run: ({ cluster, say }) => updateKubeProxy(cluster.release, say),
+    run: ({ cluster, print }) => updateKubeProxy(cluster.release, print),
   },
   'return-to-service': {
     text: "check the node, and lift an update's cordon",
-    run: ({ request, say }) => returnToService(request, say),
+    run: ({ request, print }) => returnToService(request, print),
   },
 };
 
@@ -82,10 +83,10 @@ function updateOf({ update }: Request): Update {
 }
 
 /** Only `keelson status` reads the annotation, so a failure does not fail the command. */
-async function annotateNode({ request: { name }, say }: Context): Promise<void> {
+async function annotateNode({ request: { name }, print }: Context): Promise<void> {
   const body = { metadata: { annotations: { [SETUP_VERSION_ANNOTATION]: VERSION } } };
   await waitFor(MASTER_RETRIES, () => connectAsKubelet().call('PATCH', `/api/v1/nodes/${name}`, body)).catch(() =>
-    say('The Node could not be annotated, so keelson status will report it as outdated.'),
+    print('The Node could not be annotated, so keelson status will report it as outdated.'),
   );
 }
 
@@ -98,8 +99,8 @@ async function finishBootstrap({ request, cluster }: Context): Promise<void> {
   for (const { id } of await listFor(MASTER)) if (id === token?.id) await execute(keelson('token', 'delete', id));
 }
 
-function awaitBackup({ say }: Context): Promise<void> {
-  return waitFor(printedWait(say, SETUP_LIMITS.backupMs, 'see journalctl -u keelson-server'), async () => {
+function awaitBackup({ print }: Context): Promise<void> {
+  return waitFor(printedWait(print, SETUP_LIMITS.backupMs, 'see journalctl -u keelson-server'), async () => {
     const { backup }: Observation = JSON.parse((await query(...keelson('status', '--output=json'))) || '{}');
     return backup !== undefined && backup.revision > 0 && !backup.failing ? undefined : pending('the backup');
   });
@@ -128,8 +129,8 @@ async function joinNode(context: Context): Promise<void> {
 
 /** Only now can a new master read the ConfigMap from which kubeadm configures the kubelet. */
 async function respectClusterSettings(context: Context, token: SetupToken): Promise<void> {
-  const { ledger, facts, cluster, say } = context;
-  const onWaiting = (awaited: string): void => say(`  waiting for ${awaited}`);
+  const { ledger, facts, cluster, print } = context;
+  const onWaiting = (awaited: string): void => print(`  waiting for ${awaited}`);
   const path = '/api/v1/namespaces/kube-system/configmaps/kubelet-config';
   const found =
     context.request.role === 'master'
@@ -140,17 +141,17 @@ async function respectClusterSettings(context: Context, token: SetupToken): Prom
 }
 
 /** kubeadm rejects a name whose Node is ready, as a master's own still is shortly after an undo. */
-function awaitFreeName({ request: { name }, say }: Context): Promise<void> {
-  return waitFor(printedWait(say, SETUP_LIMITS.nameMs, 'see journalctl -u keelson-server'), async () => {
+function awaitFreeName({ request: { name }, print }: Context): Promise<void> {
+  return waitFor(printedWait(print, SETUP_LIMITS.nameMs, 'see journalctl -u keelson-server'), async () => {
     const node = await apiOf(MASTER)<Node>('GET', `/api/v1/nodes/${name}`, { tolerated: NOT_FOUND });
     return node !== undefined && isReady(node) ? pending(`another node with the name ${name} to stop`) : undefined;
   });
 }
 
 /** A kubelet may not give itself this label, and does not taint a Node that exists already. */
-function labelNode({ request, say }: Context): Promise<void> {
+function labelNode({ request, print }: Context): Promise<void> {
   const [api, path] = [apiOf(MASTER), `/api/v1/nodes/${request.name}`];
-  return waitFor(printedWait(say, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), async () => {
+  return waitFor(printedWait(print, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), async () => {
     const node = await api<Node>('GET', path, { tolerated: NOT_FOUND });
     if (node === undefined) return pending('the kubelet to register');
     const { labels = {}, resourceVersion } = node.metadata;

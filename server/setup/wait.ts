@@ -3,17 +3,17 @@ import { createFailure } from '../../config/usage-error.ts';
 import { nodeHost } from '../host/node.ts';
 import type { Pending, Wait } from '../host/wait.ts';
 import { SETUP_LIMITS } from './limits.ts';
-import type { Say } from './model.ts';
+import type { Print } from './model.ts';
 
 /** Returns a wait that prints what it awaits, and tolerates every error. Its timeout is an ExitError with the `advice`. */
-export function printedWait(say: Say, timeoutMs: number, advice: string): Wait {
+export function printedWait(print: Print, timeoutMs: number, advice: string): Wait {
   const describe = ({ reason, cause }: Pending): string => printable(cause ? `the API (${reason})` : reason);
   return {
     clock: nodeHost.clock,
     timeoutMs,
     pauseMs: SETUP_LIMITS.pollMs,
     isTransient: () => true,
-    onPending: (found) => say(`  waiting for ${describe(found)}`),
+    onPending: (found) => print(`  waiting for ${describe(found)}`),
     onTimeout: (found) => {
       throw createFailure(`waited ${timeoutMs / 1000} s for ${describe(found)}; ${advice}`);
     },

@@ -26,7 +26,7 @@ export class PackedView implements BackendView {
   scan(space: Keyspace, range: Range): Promise<readonly BackendRow[]> {
     if (space !== PACKED_SPACE) return this.#inner.scan(space, range);
     if (this.#closing !== undefined) return Promise.reject(new DiskError('CLOSED', 'view', 'the view is closed'));
-    const rows = this.#inTurn(range);
+    const rows = this.#serially(range);
     this.#turn = rows.catch(() => undefined);
     return rows;
   }
@@ -39,7 +39,7 @@ export class PackedView implements BackendView {
   /**
    * Runs scans in order. With none pending it starts synchronously, so the database works in parallel with the caller.
    */
-  async #inTurn(range: Range): Promise<readonly BackendRow[]> {
+  async #serially(range: Range): Promise<readonly BackendRow[]> {
     if (this.#scansUnderWay++ > 0) await this.#turn;
     try {
       if (range.limit <= 0 || range.maxBytes <= 0) return [];

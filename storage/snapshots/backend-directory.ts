@@ -162,7 +162,7 @@ export class BackendDirectory {
    * Errors: DiskError, after which the member must stop. The next start determines which state is current.
    */
   install(incoming: IncomingBackend): Promise<Backend> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#isClosed) throw new DiskError('CLOSED', this.#dir, 'the backend is closed');
       await this.#abandon(this.#copy);
       await this.#endFormer();
@@ -187,7 +187,7 @@ export class BackendDirectory {
    * which a long read can prolong.
    */
   beginCopy(): Promise<Backend | undefined> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#former !== undefined || this.#isClosed) return undefined;
       const path = pathOf(this.#dir, this.#number + 1);
       await this.#store.remove(path);
@@ -203,7 +203,7 @@ export class BackendDirectory {
    * Errors: DiskError, after which the member must stop, as with `install`.
    */
   adoptCopy(copy: Backend): Promise<boolean> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#copy !== copy || !(await this.#isDurable(copy))) return false;
       this.#copy = undefined; // it may become current now, so it must not be removed
       const former = { backend: this.#backend, number: this.#number };
@@ -236,12 +236,12 @@ export class BackendDirectory {
 
   /** Removes the copy unless it has become current. */
   abandonCopy(copy: Backend): Promise<void> {
-    return this.#inTurn(() => this.#abandon(copy));
+    return this.#serially(() => this.#abandon(copy));
   }
 
   /** Closes the backend after any running installation, so that the backend that it opens is closed too. */
   close(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       this.#isClosed = true;
       await this.#endFormer();
       await this.#backend.close();
@@ -269,7 +269,7 @@ export class BackendDirectory {
   }
 
   /** Serializes operations, because a snapshot and a copy use the same next number. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #serially<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch(() => undefined);
     return done;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkDurability, type WriteRecord } from '../../chaos/checkers/durability.ts';
-import { checkLeaseKeys, checkLeases, type LeaseLook, type LeaseRecord } from '../../chaos/checkers/leases.ts';
+import { checkLeaseKeys, checkLeases, type LeaseProbe, type LeaseRecord } from '../../chaos/checkers/leases.ts';
 import { checkLocks, type GuardedWrite } from '../../chaos/checkers/locks.ts';
 import { RaftInvariants, type RaftSample } from '../../chaos/checkers/raft-invariants.ts';
 import { checkReads, type ReadRecord } from '../../chaos/checkers/reads.ts';
@@ -239,10 +239,10 @@ const leased = (...gone: readonly string[]): RevisionLog => {
   );
   return revisions;
 };
-const leaseKeys = (gone: readonly string[], ...looks: readonly Partial<LeaseLook>[]): readonly string[] =>
+const leaseKeys = (gone: readonly string[], ...looks: readonly Partial<LeaseProbe>[]): readonly string[] =>
   checkLeaseKeys(
     leased(...gone),
-    looks.map((look) => ({
+    looks.map((probe) => ({
       client: 1,
       id: 7n,
       fromRevision: 3,
@@ -250,7 +250,7 @@ const leaseKeys = (gone: readonly string[], ...looks: readonly Partial<LeaseLook
       keys: ['a', 'b'],
       leftSeconds: 1,
       grantedSeconds: 2,
-      ...look,
+      ...probe,
     })),
     { isOurs: () => true, extendMs: 1000 },
   );

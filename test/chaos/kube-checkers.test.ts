@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkInformers, type HeldObject, type InformerStep } from '../../chaos/checkers/informers.ts';
 import { checkLinearizability } from '../../chaos/checkers/linearizability.ts';
-import { checkNamespaces, DEFAULT_OBJECTS, type NamespaceLook } from '../../chaos/checkers/namespaces.ts';
+import { checkNamespaces, DEFAULT_OBJECTS, type NamespaceProbe } from '../../chaos/checkers/namespaces.ts';
 import { checkLists, checkVersions, type SeenList, type SeenVersion } from '../../chaos/checkers/objects.ts';
 import { checkElection, type ElectionRecord } from '../../chaos/kubernetes/elections.ts';
 import {
@@ -300,19 +300,19 @@ expectAll('elections', [
 
 // Namespaces.
 
-const look = (fate: NamespaceLook['fate'], isThere: boolean, ...objects: readonly string[]): readonly string[] =>
+const probe = (fate: NamespaceProbe['fate'], isThere: boolean, ...objects: readonly string[]): readonly string[] =>
   checkNamespaces([{ name: 'n', fate, isThere, objects }]);
 
 expectAll('namespaces', [
-  ['one that stays', look('kept', true, ...DEFAULT_OBJECTS, 'configmaps/mine')],
-  ['one that went', look('deleted', false)],
-  ['one of which nobody knows', look('unknown', true)],
-  ['one that is lost', look('kept', false), 'was acknowledged and is not there'],
+  ['one that stays', probe('kept', true, ...DEFAULT_OBJECTS, 'configmaps/mine')],
+  ['one that went', probe('deleted', false)],
+  ['one of which nobody knows', probe('unknown', true)],
+  ['one that is lost', probe('kept', false), 'was acknowledged and is not there'],
   [
     'one that stays forever',
-    look('deleted', true, 'configmaps/mine'),
+    probe('deleted', true, 'configmaps/mine'),
     'deleted and is still there, with configmaps/mine',
   ],
-  ['something left behind', look('deleted', false, 'configmaps/mine'), 'is gone and left configmaps/mine'],
-  ['nothing in it', look('kept', true, 'serviceaccounts/default'), 'lacks configmaps/kube-root-ca.crt'],
+  ['something left behind', probe('deleted', false, 'configmaps/mine'), 'is gone and left configmaps/mine'],
+  ['nothing in it', probe('kept', true, 'serviceaccounts/default'), 'lacks configmaps/kube-root-ca.crt'],
 ]);

@@ -78,9 +78,10 @@ suite('a program called etcd', { skip: NO_OPENSSL }, () => {
   }, async () => {
     const cwd = join(folder.path, 'empty');
     await mkdir(cwd);
-    const say = (args: readonly string[], env: Readonly<Record<string, string>> = {}) => run(etcd, args, { cwd, env });
-    assert.match((await say(['--version'])).stdout, /^etcd Version: 3\.\d+\.\d+\n/);
-    assert.match((await say(['-h'])).stdout, /^Usage: etcd \[flags\][\s\S]+--listen-client-urls URLS/);
+    const print = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
+      run(etcd, args, { cwd, env });
+    assert.match((await print(['--version'])).stdout, /^etcd Version: 3\.\d+\.\d+\n/);
+    assert.match((await print(['-h'])).stdout, /^Usage: etcd \[flags\][\s\S]+--listen-client-urls URLS/);
     const rows: readonly (readonly [readonly string[], Readonly<Record<string, string>>, RegExp])[] = [
       [['-nmae', 'x'], {}, /flag provided but not defined: -nmae/],
       [['gateway', 'start'], {}, /'gateway' is not supported/],
@@ -97,7 +98,7 @@ suite('a program called etcd', { skip: NO_OPENSSL }, () => {
       ],
     ];
     for (const [args, env, text] of rows) {
-      const { code, stdout, stderr } = await say(args, env);
+      const { code, stdout, stderr } = await print(args, env);
       assert.deepEqual([code, stdout], [2, ''], stderr);
       assert.match(stderr, text);
       assert.match(stderr, /^keelson: [^\n]*\n$/);

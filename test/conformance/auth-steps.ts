@@ -57,7 +57,7 @@ export class Speaker {
     this.#raw = new RawGrpc(url);
   }
 
-  async say(step: AuthStep): Promise<RawResult & { readonly answer: unknown }> {
+  async print(step: AuthStep): Promise<RawResult & { readonly answer: unknown }> {
     const token = step.as === undefined ? undefined : await this.#token(step.as);
     const result = await this.#raw.call(step.path, framed(step.request), token === undefined ? {} : { token });
     if (step.path === AuthService.AuthDisable.path || step.path === AuthService.AuthEnable.path) this.#tokens.clear();

@@ -74,7 +74,7 @@ test('the same requests return the same codes and messages as with etcd', { time
   const speakers = [new Speaker(clientUrl(0)), new Speaker(etcd.clientUrls[0] ?? '')] as const;
   try {
     for (const step of AUTH_STEPS) {
-      const [ours, theirs] = await Promise.all(speakers.map((speaker) => speaker.say(step)));
+      const [ours, theirs] = await Promise.all(speakers.map((speaker) => speaker.print(step)));
       const [is, wanted] =
         step.differs === undefined
           ? [comparable(ours), comparable(theirs)]

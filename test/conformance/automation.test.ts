@@ -78,8 +78,8 @@ test('one file on three blank dual-stack machines forms one cluster', async () =
 });
 
 test('neither a blank machine nor a copy takes the place of a running master', async () => {
-  const blank = await spare.keelson(...SERVER, '--initial-advertise-peer-urls=https://192.0.2.3:2380');
-  assert.match(blank.stderr, /the address https:\/\/192.0.2.3:2380 belongs to the master/);
+  const empty = await spare.keelson(...SERVER, '--initial-advertise-peer-urls=https://192.0.2.3:2380');
+  assert.match(empty.stderr, /the address https:\/\/192.0.2.3:2380 belongs to the master/);
   for (const name of ['pki', 'master.json', 'store/FORMAT'])
     await cp(join(third.dataDir, name), join(spare.dataDir, name), { recursive: true });
   const copy = await spare.keelson(...SERVER, '--advertise-address=192.0.2.4');

@@ -37,7 +37,7 @@ test('three masters are destroyed under load, and one command restores the contr
   const { outside } = installation.network;
   const minio = await startMinio(folder, { address: outside.address, port: 9000, spawn: outside.start });
   Object.assign(process.env, minio.env);
-  const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
+  const [first, second, third, empty] = machines as [Machine, Machine, Machine, Machine];
   const reader = new ManualReader(machines, await linkPrograms(folder));
   const old = [first, second, third];
   const logs: string[] = [];
@@ -55,7 +55,7 @@ test('three masters are destroyed under load, and one command restores the contr
   await Promise.all([second, third].map((machine) => machine.start(joinArgs(founded))));
   await reader.follow('backup/continuous.md#Turn it on');
   await installation.assertInEffect(old);
-  await copyFile(join(first.home, 'backup.key'), join(blank.home, 'backup.key'));
+  await copyFile(join(first.home, 'backup.key'), join(empty.home, 'backup.key'));
   await copyFile(join(first.dataDir, 'kubeconfig'), at('old.kubeconfig'));
   await copyFile(join(first.dataDir, 'pki', 'ca.crt'), at('old-ca.crt'));
   await output(first.kubectl('create serviceaccount robot'));
@@ -83,15 +83,15 @@ test('three masters are destroyed under load, and one command restores the contr
   // A point that was rejected must not start in place of the next one.
   await writeFile(at('plain.json'), JSON.stringify(NO_ENCRYPTION));
   const flags = `--backup-url s3://backups/prod --backup-key-file backup.key --encryption-provider-config ${at('plain.json')}`;
-  assert.match(await reader.type(blank, `! keelson server --restore ${earlier} ${flags}`), /^Restored revision/m);
+  assert.match(await reader.type(empty, `! keelson server --restore ${earlier} ${flags}`), /^Restored revision/m);
 
-  await reader.configure(blank, { init: true });
-  const steps = { on: blank };
+  await reader.configure(empty, { init: true });
+  const steps = { on: empty };
   const restored = await reader.follow('reference/without-setup.md#Restore the archive', steps);
   assert.match(restored, /PersistentVolume released \(its claim.*Controllers: +paused/s);
-  assert.match(await output(blank.kubectl('get pv released')), /Retain/);
-  assert.equal((await stat(join(blank.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
-  const stored = new Set((await output(blank.kubectl('get configmaps -o name'))).split('\n'));
+  assert.match(await output(empty.kubectl('get pv released')), /Retain/);
+  assert.equal((await stat(join(empty.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
+  const stored = new Set((await output(empty.kubectl('get configmaps -o name'))).split('\n'));
   const lost = load.acknowledged().filter((name) => !stored.has(`configmap/${name}`));
   const lostMs = destroyedMs - Date.parse(/^Restored revision \d+ \((\S+)\)/m.exec(restored)?.[1] ?? '');
   t.diagnostic(
@@ -109,20 +109,20 @@ test('three masters are destroyed under load, and one command restores the contr
     assert.deepEqual(gone, all.slice(all.length - gone.length), 'only the last writes may be lost');
   }
 
-  const joining = joinArgs(await output(blank.keelson('token', 'create')));
+  const joining = joinArgs(await output(empty.keelson('token', 'create')));
   await first.start(joining);
   const hasVoters = ({ members }: Status): boolean =>
     String(members.map(({ role }) => role).sort()) === 'follower,leader';
-  await untilStatus(blank, 'two voters', hasVoters);
-  await installation.assertInEffect([blank, first]);
+  await untilStatus(empty, 'two voters', hasVoters);
+  await installation.assertInEffect([empty, first]);
   assert.deepEqual(await readFile(join(first.dataDir, 'pki', 'ca.crt')), await readFile(at('old-ca.crt')));
   const create = 'create service clusterip web --tcp=80 -o jsonpath={.spec.clusterIP}';
   assert.match(await output(first.kubectl(create, { kubeconfig: at('old.kubeconfig') })), /^10\.200\.0\./);
-  const asRobot = `--certificate-authority=${at('old-ca.crt')} --token=${token} --server=${blank.url} auth whoami`;
-  assert.match(await output(blank.kubectl(asRobot, { kubeconfig: '/dev/null' })), /serviceaccount:default:robot/);
+  const asRobot = `--certificate-authority=${at('old-ca.crt')} --token=${token} --server=${empty.url} auth whoami`;
+  assert.match(await output(empty.kubectl(asRobot, { kubeconfig: '/dev/null' })), /serviceaccount:default:robot/);
 
-  assert.equal(await untilArchived(blank), 2);
-  await Promise.all([blank, first].map(kill));
+  assert.equal(await untilArchived(empty), 2);
+  await Promise.all([empty, first].map(kill));
   const printed = await reader.follow('backup/continuous.md#Restore', { replace: { '10m ago': earlier } });
   assert.match(printed, /Timeline 2 \(.*, from timeline 1\)/);
   assert.match(printed, /of timeline 2 into .*restored.* of timeline 1 into .*before\.db/s);

@@ -31,7 +31,7 @@ test('masters share their settings, change them together, and are restored with 
   const installation = await createInstallation(4);
   t.after(installation.close);
   const { at, folder, machines } = installation;
-  const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
+  const [first, second, third, empty] = machines as [Machine, Machine, Machine, Machine];
   const masters = [first, second, third];
   const restart = async (machine: Machine, ...flags: readonly string[]): Promise<void> => {
     await machine.server?.stop();
@@ -122,20 +122,20 @@ test('masters share their settings, change them together, and are restored with 
       /pki\/cluster\.json/,
     );
     await Promise.all(masters.map(({ server }) => server?.stop()));
-    await output(blank.keelson('snapshot', 'restore', at('snapshot.db'), '--data-dir=keelson-server/store'));
-    assert.match((await blank.keelson('server', '--init', '--secrets-encryption')).stderr, /Copy pki\/cluster\.json/);
-    await copyFile(join(first.dataDir, 'pki', 'cluster.json'), join(blank.dataDir, 'pki', 'cluster.json'));
-    await blank.start(['server', '--init']);
-    assert.equal(await readSecret(blank), 'hidden');
-    assert.doesNotMatch(await output(blank.keelson('config', 'get')), /backup/);
-    await blank.server?.stop();
-    await rm(blank.dataDir, { recursive: true });
+    await output(empty.keelson('snapshot', 'restore', at('snapshot.db'), '--data-dir=keelson-server/store'));
+    assert.match((await empty.keelson('server', '--init', '--secrets-encryption')).stderr, /Copy pki\/cluster\.json/);
+    await copyFile(join(first.dataDir, 'pki', 'cluster.json'), join(empty.dataDir, 'pki', 'cluster.json'));
+    await empty.start(['server', '--init']);
+    assert.equal(await readSecret(empty), 'hidden');
+    assert.doesNotMatch(await output(empty.keelson('config', 'get')), /backup/);
+    await empty.server?.stop();
+    await rm(empty.dataDir, { recursive: true });
   });
 
   await t.test('an archive needs only its own key', async () => {
-    await blank.start(['server', '--restore=latest', ...backup.map((each) => `--${each}`)]);
-    assert.deepEqual([await readSecret(blank), await pullsAlways(blank)], ['hidden', true]);
-    assert.match(await whoIs(blank), /ali/);
-    await installation.assertInEffect([blank]);
+    await empty.start(['server', '--restore=latest', ...backup.map((each) => `--${each}`)]);
+    assert.deepEqual([await readSecret(empty), await pullsAlways(empty)], ['hidden', true]);
+    assert.match(await whoIs(empty), /ali/);
+    await installation.assertInEffect([empty]);
   });
 });

@@ -48,7 +48,7 @@ test('masters are inspected and repaired with the commands of the manual', async
   const installation = await createInstallation(4);
   t.after(installation.close);
   const { at, folder, machines } = installation;
-  const [m1, m2, m3, blank] = machines as [Machine, Machine, Machine, Machine];
+  const [m1, m2, m3, empty] = machines as [Machine, Machine, Machine, Machine];
   const metricsUrl = 'http://127.0.0.1:2381';
   const [archive, key] = [at('archive'), at('key')];
   m3.url = m3.url.replace('6443', '7443');
@@ -64,8 +64,8 @@ test('masters are inspected and repaired with the commands of the manual', async
   await Promise.all([m1, m2, m3].map((machine) => machine.untilReady()));
   await installation.assertInEffect([m1, m2, m3]);
   const topOfLaptop = async (): Promise<readonly string[]> => {
-    await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
-    return serversOfTop(blank, '--kubeconfig=copy');
+    await cp(join(m1.dataDir, 'kubeconfig'), join(empty.home, 'copy'));
+    return serversOfTop(empty, '--kubeconfig=copy');
   };
 
   await t.test('a healthy cluster', async () => {

@@ -11,10 +11,16 @@ import {
   UNKNOWN_LINEAGE,
   withOutlived,
 } from '../../member/lineage/lineage.ts';
-import { commonRevision, type Relation, relate, type Sighting, sightingOf } from '../../member/lineage/relation.ts';
+import {
+  commonRevision,
+  type Observation,
+  observationOf,
+  type Relation,
+  relate,
+} from '../../member/lineage/relation.ts';
 import { keepFounding, NO_RECORD, readFounding } from '../../member/start/founding-record.ts';
 import { EMPTY_MEMBER } from '../../proto/gen/etcd.ts';
-import { EMPTY_PEER_STANDING } from '../../proto/gen/peer.ts';
+import { EMPTY_PEER_STATUS } from '../../proto/gen/peer.ts';
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = 1000 * HOUR_MS;
@@ -38,15 +44,15 @@ const force = (parent: Cluster, member: bigint, hour: number): Cluster => ({
 });
 
 /** Returns the cluster's last member, as a machine sees it whose clock differs by `skewMs`. */
-function see({ clusterId, members, lineage }: Cluster, skewMs = 0): Sighting {
-  const standing = {
-    ...EMPTY_PEER_STANDING,
+function see({ clusterId, members, lineage }: Cluster, skewMs = 0): Observation {
+  const status = {
+    ...EMPTY_PEER_STATUS,
     clusterId,
     memberId: members.at(-1) ?? 0n,
     members: members.map((ID) => ({ ...EMPTY_MEMBER, ID })),
     lineage: lineageToWire(lineage, NOW_MS),
   };
-  return sightingOf(standing, NOW_MS + skewMs) as Sighting;
+  return observationOf(status, NOW_MS + skewMs) as Observation;
 }
 
 const ORIGINAL = begin(7n, 10);

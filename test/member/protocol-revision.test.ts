@@ -33,7 +33,7 @@ function identity(memberId: bigint, commandFormat: number): PeerIdentity {
 /** A connection whose other end is the test: the frames written to it, and a way to send more. */
 function end() {
   const frames: Uint8Array[] = [];
-  let say: (chunk: Uint8Array) => void = () => undefined;
+  let print: (chunk: Uint8Array) => void = () => undefined;
   const connection: Connection = {
     remote: 'test',
     write: (parts) => {
@@ -42,12 +42,12 @@ function end() {
     },
     close: () => undefined,
     onData: (listener) => {
-      say = listener;
+      print = listener;
     },
     onDrain: () => undefined,
     onClose: () => undefined,
   };
-  return { connection, frames, say: (parts: readonly Uint8Array[]) => say(Buffer.concat(parts)) };
+  return { connection, frames, print: (parts: readonly Uint8Array[]) => print(Buffer.concat(parts)) };
 }
 
 for (const [format, isNew] of [
@@ -55,7 +55,7 @@ for (const [format, isNew] of [
   [2, true],
 ] as const) {
   test(`a link to a member of command format ${format} sends ${isNew ? 'the newer' : 'the older'} frames after its hello`, async () => {
-    const { connection, frames, say } = end();
+    const { connection, frames, print } = end();
     const link = new PeerLink({
       network: { connect: async () => connection, listen: () => Promise.reject(new Error('nobody listens')) },
       clock: new HandClock(),
@@ -69,7 +69,7 @@ for (const [format, isNew] of [
       onDown: () => undefined,
     });
     await settled();
-    say(framed(0, encoded({ case: 'hello', hello: helloTo(identity(2n, format), 1n) })));
+    print(framed(0, encoded({ case: 'hello', hello: helloTo(identity(2n, format), 1n) })));
     assert.ok(link.send(utf8Bytes('a message')));
     assert.deepEqual([frames.map(hasNewChecksum), link.revision], [[false, isNew], isNew ? PEER_PROTOCOL_REVISION : 0]);
     assert.deepEqual(new FrameReader(1000).read(frames[1] as Uint8Array), [Buffer.from('a message')]);
@@ -77,7 +77,7 @@ for (const [format, isNew] of [
   });
 
   test(`a member of command format ${format} is answered in ${isNew ? 'the newer' : 'the older'} frames after the hello`, async () => {
-    const { connection, frames, say } = end();
+    const { connection, frames, print } = end();
     const options: AcceptorOptions = {
       clock: new HandClock(),
       self: identity(1n, 2),
@@ -89,9 +89,9 @@ for (const [format, isNew] of [
       onRefused: (_, reason) => assert.fail(reason),
     };
     serveConnection(connection, options);
-    say(framed(0, encoded({ case: 'hello', hello: helloTo(identity(2n, format), 1n) })));
+    print(framed(0, encoded({ case: 'hello', hello: helloTo(identity(2n, format), 1n) })));
     const call = { case: 'propose', propose: { type: 0, data: utf8Bytes('x'), term: 0 } } as const;
-    say(framed(isNew ? 1 : 0, encoded({ case: 'call', call: { id: 1, call } })));
+    print(framed(isNew ? 1 : 0, encoded({ case: 'call', call: { id: 1, call } })));
     assert.deepEqual(frames.map(hasNewChecksum), [false, isNew]);
     const [answer] = new FrameReader(1000).read(frames[1] as Uint8Array);
     const { frame } = decodePeerFrame(answer as Uint8Array);
@@ -178,14 +178,14 @@ for (const [name, format, frameBytes, bytesPerStep, expected] of [
       onRefused: (_, reason) => assert.fail(reason),
     });
     await settled();
-    far.say(near.frames.splice(0));
-    near.say(far.frames.splice(0));
+    far.print(near.frames.splice(0));
+    near.print(far.frames.splice(0));
     if (frameBytes > 0) link.send(new Uint8Array(frameBytes));
     for (let wire = Buffer.alloc(0); clock.nowMs() < 20_000; wire = wire.subarray(bytesPerStep)) {
       clock.pass(100);
       wire = Buffer.concat([wire, ...near.frames.splice(0)]);
-      if (wire.length > 0 && bytesPerStep > 0) far.say([wire.subarray(0, bytesPerStep)]);
-      if (far.frames.length > 0) near.say(far.frames.splice(0));
+      if (wire.length > 0 && bytesPerStep > 0) far.print([wire.subarray(0, bytesPerStep)]);
+      if (far.frames.length > 0) near.print(far.frames.splice(0));
     }
     link.close();
     assert.equal(downMs, expected);

@@ -26,7 +26,7 @@ async function writeOnEach(cluster: RealCluster, names: readonly string[]): Prom
 }
 
 async function assertContinue(cluster: RealCluster, names: readonly string[]): Promise<void> {
-  await until(() => names.every((name) => cluster.member(name).secededPeers.length === 1));
+  await until(() => names.every((name) => cluster.member(name).splitOffPeers.length === 1));
   await writeOnEach(cluster, names);
 }
 

@@ -14,8 +14,8 @@ async function storeWith(objects: Readonly<Record<string, object>>, minor: numbe
   for (const [key, object] of Object.entries(objects))
     await kv.put({ ...EMPTY_PUT_REQUEST, key, value: Buffer.from(JSON.stringify(object)) });
   const said: string[] = [];
-  const say = (line: string): void => void said.push(line);
-  return { kv, said, reader: { prefix: '/registry', transformerOf: unencrypted, minor, say } };
+  const print = (line: string): void => void said.push(line);
+  return { kv, said, reader: { prefix: '/registry', transformerOf: unencrypted, minor, print } };
 }
 
 const dataOf = (metadata: object, spec: object) => ({ spec: { template: { $patch: 'replace', metadata, spec } } });

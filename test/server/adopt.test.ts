@@ -292,7 +292,7 @@ test('an advertised address that the machine lacks blocks, unless the store has 
 });
 
 test('the switch waits for a kube-apiserver that renews its Lease, but not for one that has stopped', async () => {
-  const io = { kv: new MemoryKv(), clock: new ManualClock(0), say: () => undefined };
+  const io = { kv: new MemoryKv(), clock: new ManualClock(0), print: () => undefined };
   const renew = (name: string) =>
     io.kv.txn({ ...EMPTY_TXN_REQUEST, success: [put(`/registry/leases/kube-system/${name}`, '')] });
   const outcomeOf = async (renewed: string): Promise<string> => {

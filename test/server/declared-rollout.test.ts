@@ -32,7 +32,7 @@ async function compare(world: World, cases: readonly (readonly State[])[]): Prom
   const release = new Release(site, { pods: cases[0]?.length ?? 0, hasArchive: false, syncMs: 0 });
   const io = { clock: site.clock, network: world.network.hostNamed('job') };
   const passes = (skipsSilent: boolean): Promise<boolean> =>
-    checkRollout(io, { declared: release.pods, timeoutMs: 4000, skipsSilent, say: () => undefined }).then(
+    checkRollout(io, { declared: release.pods, timeoutMs: 4000, skipsSilent, print: () => undefined }).then(
       () => true,
       (error) => (error instanceof ExitError ? false : Promise.reject(error)),
     );

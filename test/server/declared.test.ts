@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { MemberConfig } from '../../member/config.ts';
 import { forkLineage, lineageToWire, UNKNOWN_LINEAGE } from '../../member/lineage/lineage.ts';
-import { type Sighting, sightingOf } from '../../member/lineage/relation.ts';
+import { type Observation, observationOf } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { EMPTY_PEER_STANDING, type PeerStanding } from '../../proto/gen/peer.ts';
-import { decide, describeSilent, type Peer, type Situation } from '../../server/declared/decide.ts';
+import { EMPTY_PEER_STATUS, type PeerStatus } from '../../proto/gen/peer.ts';
+import { decide, describeSilent, type Peer, type StartState } from '../../server/declared/decide.ts';
 import { describeDisplaced } from '../../server/declared/displacement.ts';
 
 const urlOf = (name: string): string => `http://${name}:2380`;
@@ -19,14 +19,14 @@ const entry = (name: string, changes: Partial<Member> = {}): Member => ({
   isLearner: false,
   ...changes,
 });
-const peer = (name: string, standing: Partial<PeerStanding>): Peer => ({
+const peer = (name: string, status: Partial<PeerStatus>): Peer => ({
   name,
   url: urlOf(name),
-  standing: { ...EMPTY_PEER_STANDING, ...standing },
+  status: { ...EMPTY_PEER_STATUS, ...status },
 });
-const blank = (name: string, clusterId = 7n): Peer => peer(name, { isBlank: true, clusterId });
-const running = (name: string, standing: Partial<PeerStanding> = {}): Peer =>
-  peer(name, { memberId: 2n, clusterId: 7n, ...standing });
+const empty = (name: string, clusterId = 7n): Peer => peer(name, { isEmpty: true, clusterId });
+const running = (name: string, status: Partial<PeerStatus> = {}): Peer =>
+  peer(name, { memberId: 2n, clusterId: 7n, ...status });
 const absent = (name: string): Peer => ({ name, url: urlOf(name), failure: 'refused', silence: 'stopped' });
 
 const CONFIG: MemberConfig = {
@@ -41,12 +41,12 @@ const CONFIG: MemberConfig = {
   serverVersion: '3.6.0',
 };
 const EXISTING = { ...CONFIG, initialClusterState: 'existing' } as const;
-const ALL_EMPTY: Situation = {
+const ALL_EMPTY: StartState = {
   config: CONFIG,
   directory: { type: 'empty' },
-  peers: [blank('b'), blank('c')],
+  peers: [empty('b'), empty('c')],
   quorum: undefined,
-  beginning: { type: 'found', clusterId: 7n },
+  bootstrap: { type: 'found', clusterId: 7n },
 };
 const REMOVED = { type: 'unusable', reason: 'removed' } as const;
 const FOUNDER = { type: 'empty', founder: { directory: 5n, clusterId: 7n } } as const;
@@ -55,24 +55,24 @@ const founded = (directory: bigint): Peer => running('b', { founders: [{ member:
 const added = running('b', { members: [entry('a', { name: '' })] });
 
 /** The expectation is a step, or the reason to wait. */
-const CASES: readonly (readonly [string, Partial<Situation>, string | RegExp])[] = [
+const CASES: readonly (readonly [string, Partial<StartState>, string | RegExp])[] = [
   ['all are empty', {}, 'found'],
-  ['all are empty, before the archive is read', { beginning: undefined }, 'read-archive'],
-  ['all agree on a restore', { beginning: { type: 'restore', clusterId: 7n } }, 'restore'],
-  ['the archive forbids it', { beginning: { type: 'rejected', reason: 'it has data' } }, /but it has data$/],
-  ['one has not read the archive', { peers: [blank('b'), blank('c', 0n)] }, /waiting for c to decide/],
-  ['one has another plan', { peers: [blank('b', 8n), blank('c')] }, /differ on b$/],
+  ['all are empty, before the archive is read', { bootstrap: undefined }, 'read-archive'],
+  ['all agree on a restore', { bootstrap: { type: 'restore', clusterId: 7n } }, 'restore'],
+  ['the archive forbids it', { bootstrap: { type: 'rejected', reason: 'it has data' } }, /but it has data$/],
+  ['one has not read the archive', { peers: [empty('b'), empty('c', 0n)] }, /waiting for c to decide/],
+  ['one has another plan', { peers: [empty('b', 8n), empty('c')] }, /differ on b$/],
   [
     'one has a restored snapshot',
-    { peers: [running('b', { isBlank: true, clusterId: 8n }), blank('c')] },
+    { peers: [running('b', { isEmpty: true, clusterId: 8n }), empty('c')] },
     /restored for b,/,
   ],
-  ['one does not respond', { peers: [blank('b'), absent('c')] }, /b is empty; c does not respond: refused/],
-  ['one has data', { peers: [blank('b'), running('c')] }, /no quorum without this member/],
-  ['one has removed data', { peers: [blank('b'), peer('c', {})] }, /c has old data and waits too/],
+  ['one does not respond', { peers: [empty('b'), absent('c')] }, /b is empty; c does not respond: refused/],
+  ['one has data', { peers: [empty('b'), running('c')] }, /no quorum without this member/],
+  ['one has removed data', { peers: [empty('b'), peer('c', {})] }, /c has old data and waits too/],
   ['the flags exclude a new cluster', { config: EXISTING }, /no cluster responds/],
   ['its own data is removed', { directory: REMOVED }, /^removed; to rejoin, it needs a quorum/],
-  ['the others have a quorum', { quorum: quorum(entry('a')), beginning: undefined }, 'join'],
+  ['the others have a quorum', { quorum: quorum(entry('a')), bootstrap: undefined }, 'join'],
   ['it was removed, and is declared', { directory: REMOVED, quorum: quorum() }, 'join'],
   ['its own learner is left over', { quorum: quorum(entry('a', { isLearner: true })) }, 'join'],
   ['another one is joining', { quorum: quorum(entry('c', { isLearner: true })) }, /c is still a learner/],
@@ -92,20 +92,20 @@ for (const [name, changes, expected] of CASES)
 
 test('no cluster begins unless every declared member is blank and has the same plan', () => {
   const others = (name: string) =>
-    fc.constantFrom(blank(name), blank(name), blank(name, 8n), running(name), peer(name, {}), absent(name));
-  const situations = fc.record({
+    fc.constantFrom(empty(name), empty(name), empty(name, 8n), running(name), peer(name, {}), absent(name));
+  const states = fc.record({
     config: fc.constantFrom(CONFIG, CONFIG, EXISTING),
     directory: fc.constantFrom(ALL_EMPTY.directory, FOUNDER, REMOVED),
     peers: fc.tuple(others('b'), others('c')),
     quorum: fc.constant(undefined),
-    beginning: fc.constantFrom(ALL_EMPTY.beginning, { type: 'restore', clusterId: 7n } as const),
+    bootstrap: fc.constantFrom(ALL_EMPTY.bootstrap, { type: 'restore', clusterId: 7n } as const),
   });
-  const property = fc.property(situations, (situation) => {
+  const property = fc.property(states, (state) => {
     const isSafe =
-      situation.config === CONFIG &&
-      situation.directory !== REMOVED &&
-      situation.peers.every(({ standing }) => standing?.isBlank === true && standing.clusterId === 7n);
-    assert.equal(decide(situation).type, isSafe ? situation.beginning?.type : 'wait');
+      state.config === CONFIG &&
+      state.directory !== REMOVED &&
+      state.peers.every(({ status }) => status?.isEmpty === true && status.clusterId === 7n);
+    assert.equal(decide(state).type, isSafe ? state.bootstrap?.type : 'wait');
   });
   fc.assert(property, { numRuns: 1000 });
 });
@@ -122,14 +122,14 @@ test('the advice to keep waiting data never empties a volume that has it', () =>
   const members = ['a', 'b', 'c'].map((name, i) => entry(name, { ID: BigInt(i + 1) }));
   const lineage = lineageToWire(forkLineage(UNKNOWN_LINEAGE, { member: 1n, revision: 5, wallMs: 1000 }), 2000);
   const grown = members.map((member) => (member.name === 'a' ? member : { ...member, ID: member.ID + 10n }));
-  const seen = (name: string, standing: Partial<PeerStanding>): Peer => {
-    const found = running(name, standing);
-    return { ...found, sighting: sightingOf(found.standing as PeerStanding, 2000) };
+  const seen = (name: string, status: Partial<PeerStatus>): Peer => {
+    const found = running(name, status);
+    return { ...found, observation: observationOf(found.status as PeerStatus, 2000) };
   };
   const [own, mate] = [seen('b', { members }), seen('c', { members, memberId: 0n, displacedId: 3n })];
-  const rival = seen('a', { members: grown, memberId: 1n, lineage });
-  const pair = { own: own.sighting as Sighting, rival: rival.sighting as Sighting };
-  const advice = describeDisplaced(pair, [rival, mate], ['a', 'b', 'c']);
+  const foreign = seen('a', { members: grown, memberId: 1n, lineage });
+  const pair = { own: own.observation as Observation, foreign: foreign.observation as Observation };
+  const advice = describeDisplaced(pair, [foreign, mate], ['a', 'b', 'c']);
   assert.match(advice, /no quorum now; see the log of a\. To keep this data instead, start a with empty volumes/);
   assert.match(advice, /start b with an empty volume, which gives up all writes after revision 5 in the cluster of b/);
 });

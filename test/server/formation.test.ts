@@ -4,24 +4,24 @@ import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeHost } from '../../server/host/node.ts';
 import { answerChallenge, createChallenge, verifyAnswer } from '../../server/master/membership/discovery.ts';
-import { decideFormation, type Sighting } from '../../server/master/membership/formation.ts';
+import { decideFormation, type ObservedMachine } from '../../server/master/membership/formation.ts';
 import { readJoinInput } from '../../server/master/membership/input.ts';
 import { parsePresharedToken } from '../../server/master/membership/preshared-token.ts';
 
 const URLS = ['a', 'b', 'c'];
-const blank = (instance: string, { urls = URLS, localAddress = '10.0.0.9' } = {}): Sighting => ({
+const empty = (instance: string, { urls = URLS, localAddress = '10.0.0.9' } = {}): ObservedMachine => ({
   type: 'blank',
   instance,
   urls,
   localAddress,
 });
-const [SELF, B, C] = [blank('self', { localAddress: '10.0.0.1' }), blank('b'), blank('c')];
-const MASTER: Sighting = { type: 'master', caHash: '', localAddress: '10.0.0.9' };
-const DOWN: Sighting = { type: 'unknown', reason: 'down' };
-const REJECTS: Sighting = { type: 'rejected', reason: 'wrong token' };
+const [SELF, B, C] = [empty('self', { localAddress: '10.0.0.1' }), empty('b'), empty('c')];
+const MASTER: ObservedMachine = { type: 'master', caHash: '', localAddress: '10.0.0.9' };
+const DOWN: ObservedMachine = { type: 'unknown', reason: 'down' };
+const REJECTS: ObservedMachine = { type: 'rejected', reason: 'wrong token' };
 
 /** Returns the decision or the error. The last round repeats, an hour apart. */
-function decide(rounds: readonly (readonly Sighting[])[]): Promise<string> {
+function decide(rounds: readonly (readonly ObservedMachine[])[]): Promise<string> {
   let round = 0;
   const urls = URLS.slice(0, rounds[0]?.length);
   const clock = {
@@ -32,9 +32,9 @@ function decide(rounds: readonly (readonly Sighting[])[]): Promise<string> {
       return nodeClock.after(0, fire);
     },
   };
-  const exchange = async (url: string): Promise<Sighting> =>
+  const exchange = async (url: string): Promise<ObservedMachine> =>
     (rounds[round] ?? rounds.at(-1))?.[urls.indexOf(url)] ?? DOWN;
-  return decideFormation({ type: 'blank', instance: 'self', urls }, { clock, exchange, say: () => undefined }).then(
+  return decideFormation({ type: 'blank', instance: 'self', urls }, { clock, exchange, print: () => undefined }).then(
     (how) => `${how.action === 'join' ? `join ${how.urls.join()}` : 'found'} as ${how.address}`,
     (error: Error) => `${error.message} after ${round} h`,
   );
@@ -61,10 +61,10 @@ const ROWS = [
     ],
     /^join b/,
   ],
-  ['lists must be equal', [[SELF, B, blank('c', { urls: ['c', 'a'] })]], /its --join differs: c,a/],
+  ['lists must be equal', [[SELF, B, empty('c', { urls: ['c', 'a'] })]], /its --join differs: c,a/],
   ['a machine counts once', [[SELF, B, SELF]], /c \(it is the same machine as a\)/],
-  ['a single URL never founds', [[blank('self', { urls: ['a'] })]], /start a sole master with --init/],
-  ['an own name on loopback is not advertised', [[blank('self', { localAddress: '127.0.0.1' }), B, C]], /as 10.0.0.9$/],
+  ['a single URL never founds', [[empty('self', { urls: ['a'] })]], /start a sole master with --init/],
+  ['an own name on loopback is not advertised', [[empty('self', { localAddress: '127.0.0.1' }), B, C]], /as 10.0.0.9$/],
   ['a lasting rejection ends the wait', [[SELF, REJECTS, C]], /wrong token.* after 1 h$/],
   [
     'a brief rejection does not',

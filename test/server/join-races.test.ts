@@ -72,7 +72,7 @@ class Cluster {
       },
       record: async () => undefined,
       start: async () => member,
-      say: () => undefined,
+      print: () => undefined,
     }).catch((error: Error) => this.events.push(error.message));
   }
 
@@ -185,8 +185,8 @@ test('an export tries again if a master takes the lock, but not if another comma
     await commit(kv, [ADOPTION.put({ stage: 'adopted' })]);
     // The notice comes between the command's checks and its write. The master confirms the step that follows.
     const report = { name: 'm1', apiUrl: '', peerUrl: VOTER, revision: kv.revision + 3 };
-    const say = (): void => void commit(kv, [write, ADOPTION_REPORTS.put(report, VOTER)]);
-    const io = { kv, clock, say, sealKey: () => '', responds: async () => true, timeoutMs: 0 };
+    const print = (): void => void commit(kv, [write, ADOPTION_REPORTS.put(report, VOTER)]);
+    const io = { kv, clock, print, sealKey: () => '', responds: async () => true, timeoutMs: 0 };
     await assert.rejects(
       exportStore(io, () => Promise.reject(new Error('began to save'))),
       expected,

@@ -293,7 +293,7 @@ describe('adding the member', () => {
           ...(initial && { 'initial-cluster': initial }),
         });
       },
-      say: () => undefined,
+      print: () => undefined,
     });
   }
 
@@ -320,7 +320,7 @@ describe('adding the member', () => {
       return { kv, ended: new Promise<never>(() => undefined), close: async () => undefined };
     };
     const joiner = { cluster: kv, clock: nodeClock, connect, names: ['third'], peerUrl: 'http://127.0.0.1:1', start };
-    const joining = joinStore({ ...joiner, mayVote: false, record: async () => undefined, say: () => undefined });
+    const joining = joinStore({ ...joiner, mayVote: false, record: async () => undefined, print: () => undefined });
     await assert.rejects(joining, /was removed, or out of contact/);
     for (const { lease } of await joinKeys()) await kv.leaseRevoke({ ID: lease });
   });
@@ -334,7 +334,7 @@ describe('adding the member', () => {
       assert.deepEqual(await members(), ['first', 'second']);
       assert.deepEqual(await joinKeys(), []);
       const remove = (which: string, isDryRun = false): Promise<void> =>
-        removeMember({ endpoints: [firstClient], clock: nodeClock, connect, which, isDryRun, say: () => undefined });
+        removeMember({ endpoints: [firstClient], clock: nodeClock, connect, which, isDryRun, print: () => undefined });
       await assert.rejects(remove('third'), /there is no member third/);
       await remove('second', true);
       assert.deepEqual(await members(), ['first', 'second']);

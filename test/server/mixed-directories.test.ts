@@ -12,7 +12,7 @@ import { classifyDirectory } from '../../member/start/classify-directory.ts';
 import { takeDirectories } from '../../member/start/data-directory.ts';
 import { keepFounding, NO_RECORD } from '../../member/start/founding-record.ts';
 import { listIfFolder, removeDirectory, scanDirectory } from '../../member/start/own-files.ts';
-import { markSeceded } from '../../member/start/removed.ts';
+import { markSplitOff } from '../../member/start/removed.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import { openMember } from '../../member/start/startup.ts';
 import { encodeLogCommand } from '../../proto/command.ts';
@@ -133,7 +133,7 @@ test('no procedure changes a foreign file, or lets an empty store serve beside o
   const property = fc.asyncProperty(situations, async ({ own, hasEtcd, files, lookalikes, procedure }) => {
     const io = createIo();
     if (own !== undefined) await createMember(io, own);
-    if (own === 'full') await markSeceded(io.disk, DIR, 7n);
+    if (own === 'full') await markSplitOff(io.disk, DIR, 7n);
     const foreign: string[] = [];
     for (const path of [...(hasEtcd ? ETCD : []), ...files, ...(own === undefined ? lookalikes : [])])
       if (await place(io, path)) foreign.push(path);

@@ -1,7 +1,7 @@
 /** Machines and command lines for the tests of setup's plans. */
 
 import { choicesOf } from '../../server/setup/apply.ts';
-import type { Facts, Plan, Request, Role, Situation, Step } from '../../server/setup/model.ts';
+import type { Facts, Plan, Request, Role, SetupState, Step } from '../../server/setup/model.ts';
 import { readRequest } from '../../server/setup/request.ts';
 import { hashOf } from '../../server/setup/steps.ts';
 import { formatSetupToken, type SetupToken } from '../../server/setup/token.ts';
@@ -11,7 +11,7 @@ export const TOKENS = {
   master: { role: 'master', caHash, id: '0123abcd', secret: '5ec2e7'.padEnd(32, '0'), sealed: 'a+/=' },
   worker: { role: 'worker', caHash, id: 'abc123', secret: '5ec2e7'.padEnd(16, 'z') },
 } satisfies Record<Role, SetupToken>;
-export const BLANK: Facts = {
+export const EMPTY_MACHINE: Facts = {
   record: { formatVersion: 1, files: {} },
   hashes: {},
   architecture: 'amd64',
@@ -56,7 +56,7 @@ export const REQUESTS = {
   'a worker': await requestOf('worker', { join: '10.0.0.2', 'token-file': 'worker' }),
 };
 
-export const situationOf = (request: Request, facts: Facts, run = 1): Situation => ({
+export const setupStateOf = (request: Request, facts: Facts, run = 1): SetupState => ({
   request: { ...request, reservedMib: request.reservedMib ?? facts.record.setup?.choices.reservedMib },
   facts,
   credentials: request.credentials,
@@ -73,8 +73,8 @@ export const stepsOf = ({ stages }: Plan): readonly Step[] => stages.flatMap(({ 
 export const isTask = (name: string) => (step: Step) => step.type === 'task' && step.task === name;
 
 /** Returns the machine after some steps. */
-export function factsAfter(situation: Situation, steps: readonly Step[]): Facts {
-  const { facts, cluster } = situation;
+export function factsAfter(state: SetupState, steps: readonly Step[]): Facts {
+  const { facts, cluster } = state;
   const hashes = { ...facts.hashes };
   for (const step of steps) {
     if (step.type === 'write') hashes[step.path] = hashOf(step.text);
@@ -82,7 +82,7 @@ export function factsAfter(situation: Situation, steps: readonly Step[]): Facts 
   }
   const files = Object.fromEntries(Object.entries(hashes).map(([path, hash]) => [path, [hash]]));
   const setup = {
-    choices: choicesOf(situation),
+    choices: choicesOf(state),
     cluster,
     hadContainerd: false,
     isComplete: facts.record.setup?.isComplete === true || steps.some(isTask('annotate')),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createRequest } from '../../pki/certificate.ts';
 import { parseCertificateRequest } from '../../pki/certificate-request.ts';
 import { describeStages } from '../../server/setup/describe.ts';
-import { wantedVersionOf } from '../../server/setup/lacks.ts';
+import { wantedVersionOf } from '../../server/setup/missing-packages.ts';
 import {
   type Facts,
   INSTALLABLE,
@@ -19,7 +19,7 @@ import { hashOf, run } from '../../server/setup/steps.ts';
 import { withAddresses } from '../../server/setup/update/move.ts';
 import { planKeelson, planNode, type Stale } from '../../server/setup/update/plan.ts';
 import { readPackageFlag, readUpdate } from '../../server/setup/update/request.ts';
-import { BLANK, factsAfter, REQUESTS, situationOf, stepsOf } from './setup-kit.ts';
+import { EMPTY_MACHINE, factsAfter, REQUESTS, setupStateOf, stepsOf } from './setup-kit.ts';
 
 const CURRENT: Stale = {
   'keelson-server': undefined,
@@ -33,15 +33,15 @@ const textOf = ({ stages }: Plan): string => describeStages(stages);
 
 /** Returns an update of a machine on which setup has installed all programs. */
 async function updateOf(setup: Request, flags: Record<string, string> = {}, outdated: readonly Installable[] = []) {
-  const versions = { ...BLANK.versions };
+  const versions = { ...EMPTY_MACHINE.versions };
   const bare = {
-    ...BLANK,
+    ...EMPTY_MACHINE,
     programs: ['apt-get'],
     versions: { ...versions, containerd: undefined, kubelet: undefined },
   };
-  const first = situationOf({ ...setup, installs: true }, bare);
+  const first = setupStateOf({ ...setup, installs: true }, bare);
   for (const name of INSTALLABLE) if (!outdated.includes(name)) versions[name] = wantedVersionOf(name, first);
-  const facts: Facts = { ...factsAfter(first, stepsOf(planSetup(first))), programs: BLANK.programs, versions };
+  const facts: Facts = { ...factsAfter(first, stepsOf(planSetup(first))), programs: EMPTY_MACHINE.programs, versions };
   const earlier = facts.record.setup?.choices ?? assert.fail();
   const request = await readUpdate(new Map(Object.entries(flags)), earlier, async () => '');
   return { ...first, facts, request };
@@ -51,8 +51,8 @@ for (const [name, setup] of Object.entries(REQUESTS)) {
   test(`an update of ${name} downloads, drains and replaces exactly the outdated programs, in that order`, async () => {
     for (let subset = 0; subset < 2 ** INSTALLABLE.length; subset++) {
       const outdated = INSTALLABLE.filter((_, i) => subset & (1 << i));
-      const situation = await updateOf(setup, {}, outdated);
-      const plan = planNode(situation, { stale: CURRENT, mayDrain: true });
+      const state = await updateOf(setup, {}, outdated);
+      const plan = planNode(state, { stale: CURRENT, mayDrain: true });
       const [before = '', after = ''] = textOf(plan).split('Draining the node');
       assert.deepEqual(plan.findings, []);
       assert.equal(after !== '', outdated.length > 0);
@@ -64,18 +64,18 @@ for (const [name, setup] of Object.entries(REQUESTS)) {
       );
       for (const unit of ['containerd', 'kubelet'] as const)
         assert.equal(after.includes(`restart ${unit}`), outdated.includes(unit));
-      assert.doesNotMatch(textOf(planKeelson(situation, NOTHING)), /restart|write \//);
-      const repeated = planSetup({ ...situation, request: { ...situation.request, update: undefined } });
+      assert.doesNotMatch(textOf(planKeelson(state, NOTHING)), /restart|write \//);
+      const repeated = planSetup({ ...state, request: { ...state.request, update: undefined } });
       assert.doesNotMatch(textOf(repeated), /Installing/);
     }
   });
 
   test(`an update of ${name} replaces no edited file, and continues`, async () => {
-    const situation = await updateOf(setup, {}, INSTALLABLE);
+    const state = await updateOf(setup, {}, INSTALLABLE);
     for (const path of Object.values(FILES)) {
       const edited = {
-        ...situation,
-        facts: { ...situation.facts, hashes: { ...situation.facts.hashes, [path]: 'x' } },
+        ...state,
+        facts: { ...state.facts, hashes: { ...state.facts.hashes, [path]: 'x' } },
       };
       const moves = [undefined, { nodeIp: '10.0.0.1' }].map((move) => planKeelson(edited, { ...NOTHING, move }));
       for (const plan of [...moves, planNode(edited, { stale: CURRENT, mayDrain: true })]) {
@@ -90,11 +90,11 @@ for (const [name, setup] of Object.entries(REQUESTS)) {
 }
 
 test('an interrupted update is finished, and only a new program needs a drain', async () => {
-  const situation = await updateOf(REQUESTS['another master']);
+  const state = await updateOf(REQUESTS['another master']);
   for (const unit of Object.keys(CURRENT))
     for (const change of ['program', 'file']) {
       const stale = { ...CURRENT, [unit]: change };
-      const text = [planKeelson(situation, { ...NOTHING, stale }), planNode(situation, { stale, mayDrain: true })]
+      const text = [planKeelson(state, { ...NOTHING, stale }), planNode(state, { stale, mayDrain: true })]
         .map(textOf)
         .join('\n');
       assert.deepEqual(text.match(/(?<=restart )\S+/g), [unit]);
@@ -106,23 +106,23 @@ test('an interrupted update is finished, and only a new program needs a drain', 
 class UpdatedMaster {
   readonly done = new Set<string>();
   readonly unfinished = new Set<Part>();
-  #situation: Awaited<ReturnType<typeof updateOf>>;
+  #state: Awaited<ReturnType<typeof updateOf>>;
   #stale = CURRENT;
   #hasPackage = false;
 
-  constructor(situation: Awaited<ReturnType<typeof updateOf>>) {
-    this.#situation = situation;
+  constructor(state: Awaited<ReturnType<typeof updateOf>>) {
+    this.#state = state;
   }
 
   plan(): readonly Step[] {
-    const { facts } = this.#situation;
+    const { facts } = this.#state;
     const setup = { ...(facts.record.setup ?? assert.fail()), unfinished: [...this.unfinished] };
-    const situation = { ...this.#situation, facts: { ...facts, record: { ...facts.record, setup } } };
+    const state = { ...this.#state, facts: { ...facts, record: { ...facts.record, setup } } };
     const installation = this.#hasPackage && !this.unfinished.has('package') ? [] : [run('unpack'), run('configure')];
     const stale = this.#stale;
     return [
-      ...stepsOf(planKeelson(situation, { stale, installation, move: undefined })),
-      ...stepsOf(planNode(situation, { stale, mayDrain: true })),
+      ...stepsOf(planKeelson(state, { stale, installation, move: undefined })),
+      ...stepsOf(planNode(state, { stale, mayDrain: true })),
     ];
   }
 
@@ -131,16 +131,16 @@ class UpdatedMaster {
     if (step.type === 'begin') this.unfinished.add(step.part);
     if (step.type === 'end' && !isKilled) this.unfinished.delete(step.part);
     if (step.type === 'write') {
-      this.#situation = { ...this.#situation, facts: factsAfter(this.#situation, [step]) };
+      this.#state = { ...this.#state, facts: factsAfter(this.#state, [step]) };
       if (step.path === FILES.config) this.done.delete('systemctl restart keelson-server');
     }
     if (step.type !== 'run') return;
     const command = step.argv.join(' ').replace(/^(apt-get install) (?!.*--download-only).* kubelet .*/, '$1');
     if (command === 'unpack') this.#hasPackage = true;
     if (command === 'apt-get install') {
-      const { facts } = this.#situation;
-      const versions = { ...facts.versions, kubelet: wantedVersionOf('kubelet', this.#situation) };
-      this.#situation = { ...this.#situation, facts: { ...facts, versions } };
+      const { facts } = this.#state;
+      const versions = { ...facts.versions, kubelet: wantedVersionOf('kubelet', this.#state) };
+      this.#state = { ...this.#state, facts: { ...facts, versions } };
       this.#stale = { ...this.#stale, kubelet: 'program' };
     }
     if (isKilled) return;
@@ -157,8 +157,8 @@ test('an update that is killed at any step is finished by repeating it, even if 
   const current = await updateOf(REQUESTS['another master'], {}, ['kubelet']);
   const [hashes, { record }] = [{ ...current.facts.hashes, [FILES.config]: hashOf('old') }, current.facts];
   const files = { ...record.files, [FILES.config]: [hashOf('old')] };
-  const situation = { ...current, facts: { ...current.facts, hashes, record: { ...record, files } } };
-  const steps = new UpdatedMaster(situation).plan();
+  const state = { ...current, facts: { ...current.facts, hashes, record: { ...record, files } } };
+  const steps = new UpdatedMaster(state).plan();
   const needed = [
     'configure',
     'systemctl restart keelson-server',
@@ -169,7 +169,7 @@ test('an update that is killed at any step is finished by repeating it, even if 
   ];
   for (const [count, killed] of steps.entries())
     for (const restarts of [false, true]) {
-      const master = new UpdatedMaster(situation);
+      const master = new UpdatedMaster(state);
       for (const step of steps.slice(0, count)) master.take(step);
       master.take(killed, { isKilled: true });
       if (restarts) master.restartKubelet();
@@ -203,8 +203,8 @@ test('flags choose an older version, or keep the programs', async () => {
     [{ install: 'false' }, /^Updating the node/],
   ];
   for (const [flags, expected] of rows) {
-    const situation = await updateOf(REQUESTS['a worker'], flags, INSTALLABLE);
-    assert.match(textOf(planNode(situation, { stale: CURRENT, mayDrain: true })), expected);
+    const state = await updateOf(REQUESTS['a worker'], flags, INSTALLABLE);
+    assert.match(textOf(planNode(state, { stale: CURRENT, mayDrain: true })), expected);
   }
   assert.throws(() => readPackageFlag(new Map([['package', 'keelson.tgz']])), /must end in/);
 });

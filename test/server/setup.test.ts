@@ -15,17 +15,17 @@ import { formatSetupToken, parseSetupToken } from '../../server/setup/token.ts';
 import { planUndo } from '../../server/setup/undo.ts';
 import { COMPONENTS } from '../../workloads/components.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
-import { BLANK, factsAfter, isTask, REQUESTS, requestOf, situationOf, stepsOf, TOKENS } from './setup-kit.ts';
+import { EMPTY_MACHINE, factsAfter, isTask, REQUESTS, requestOf, setupStateOf, stepsOf, TOKENS } from './setup-kit.ts';
 
 for (const [name, request] of Object.entries(REQUESTS)) {
-  const blank = situationOf(request, BLANK);
-  const steps = stepsOf(planSetup(blank));
-  const done = factsAfter(blank, steps);
+  const empty = setupStateOf(request, EMPTY_MACHINE);
+  const steps = stepsOf(planSetup(empty));
+  const done = factsAfter(empty, steps);
 
   test(`setup of ${name} can be repeated or undone after every step, and keeps the backup's key`, () => {
     const withoutKey = ({ hashes }: Facts) => ({ ...hashes, [FILES.backupKey]: FILES.backupKey in hashes });
     for (let count = 0; count <= steps.length; count++) {
-      const again = situationOf(request, factsAfter(blank, steps.slice(0, count)), 2);
+      const again = setupStateOf(request, factsAfter(empty, steps.slice(0, count)), 2);
       const plan = planSetup(again);
       const [finished, undone] = [factsAfter(again, stepsOf(plan)), factsAfter(again, stepsOf(planUndo(again.facts)))];
       const taken = [...steps.slice(0, count), ...stepsOf(plan)];
@@ -40,44 +40,44 @@ for (const [name, request] of Object.entries(REQUESTS)) {
   });
 
   test(`a second setup of ${name} writes and restarts nothing`, () => {
-    assert.doesNotMatch(describeStages(planSetup(situationOf(request, done)).stages), /write \/|restart|stop/);
+    assert.doesNotMatch(describeStages(planSetup(setupStateOf(request, done)).stages), /write \/|restart|stop/);
   });
 
   test(`setup of ${name} prints no secret, and keeps no token`, () => {
-    assert.doesNotMatch(describeStages(planSetup(blank).stages), /5ec2e7/);
+    assert.doesNotMatch(describeStages(planSetup(empty).stages), /5ec2e7/);
     assert.ok(!(FILES.token in done.hashes));
   });
 
   test(`neither setup of ${name} nor its undo changes a foreign or edited file`, () => {
     for (const path of Object.values(FILES))
-      for (const before of [BLANK, done]) {
+      for (const before of [EMPTY_MACHINE, done]) {
         const facts = { ...before, hashes: { ...before.hashes, [path]: 'other' } };
-        const planned = [planSetup(situationOf(request, facts)), planUndo(facts)].flatMap(stepsOf);
+        const planned = [planSetup(setupStateOf(request, facts)), planUndo(facts)].flatMap(stepsOf);
         assert.ok(!planned.some((step) => 'path' in step && step.path === path), path);
       }
   });
 }
 
 test('a first master that is being rebuilt creates no second cluster', () => {
-  const blank = situationOf(REQUESTS['the first master'], BLANK);
-  const facts = { ...factsAfter(blank, stepsOf(planSetup(blank))), master: 'starting' } as const;
-  assert.doesNotMatch(describeStages(planSetup({ ...blank, facts }).stages), /init/);
+  const empty = setupStateOf(REQUESTS['the first master'], EMPTY_MACHINE);
+  const facts = { ...factsAfter(empty, stepsOf(planSetup(empty))), master: 'starting' } as const;
+  assert.doesNotMatch(describeStages(planSetup({ ...empty, facts }).stages), /init/);
 });
 
 test('each check finds its problem', () => {
-  const old = { versions: { ...BLANK.versions, containerd: [1, 7, 0] } } as const;
+  const old = { versions: { ...EMPTY_MACHINE.versions, containerd: [1, 7, 0] } } as const;
   const own = (config: string) => ({
     hashes: { [FILES.containerd]: 'x' },
-    containerd: { ...BLANK.containerd, config },
+    containerd: { ...EMPTY_MACHINE.containerd, config },
   });
   const rows: readonly [Partial<Facts>, Partial<Request>, string][] = [
     [{ hasSwap: true }, {}, 'warning Swap'],
     [{ lacksModules: true }, {}, 'error Modules'],
     [{ lacksModules: true }, { ignored: ['modules'] }, 'warning Modules'],
     [{ hasUfw: true, activeUnits: ['firewalld'] }, {}, 'warning Firewalld,warning Ufw'],
-    [{ versions: { ...BLANK.versions, runc: [1, 1, 15] } }, {}, 'warning Runc'],
-    [{ versions: { ...BLANK.versions, runc: [1, 3, 2] } }, { installs: true }, ''],
-    [{ containerd: { ...BLANK.containerd, dropIns: 'version = 4' } }, {}, 'error Containerd'],
+    [{ versions: { ...EMPTY_MACHINE.versions, runc: [1, 1, 15] } }, {}, 'warning Runc'],
+    [{ versions: { ...EMPTY_MACHINE.versions, runc: [1, 3, 2] } }, { installs: true }, ''],
+    [{ containerd: { ...EMPTY_MACHINE.containerd, dropIns: 'version = 4' } }, {}, 'error Containerd'],
     [{}, { reservedMib: 4000 }, 'conflict Mem'],
     [{}, { installs: true, versions: { kubelet: '1.37.0' } }, 'conflict KubeletVersion'],
     [{}, { installs: true, versions: { containerd: '1.7.0' } }, 'conflict Containerd'],
@@ -94,8 +94,8 @@ test('each check finds its problem', () => {
     [old, { installs: true }, ''],
     [{ ...old, activeUnits: ['docker'] }, { installs: true }, 'conflict Containerd'],
     [{ programs: [] }, { installs: true }, 'conflict Programs'],
-    [{ versions: { ...BLANK.versions, kubelet: [1, 32, 0] } }, {}, 'error Programs'],
-    [{ versions: { ...BLANK.versions, kubelet: [1, 37, 0] } }, {}, 'error KubeletVersion'],
+    [{ versions: { ...EMPTY_MACHINE.versions, kubelet: [1, 32, 0] } }, {}, 'error Programs'],
+    [{ versions: { ...EMPTY_MACHINE.versions, kubelet: [1, 37, 0] } }, {}, 'error KubeletVersion'],
     [own("bin_dir = ''\nSystemdCgroup = true"), {}, ''],
     [own('SystemdCgroup = false'), {}, 'warning Containerd'],
     [own('disabled_plugins = ["cri"]\nSystemdCgroup = true'), {}, 'error Containerd'],
@@ -103,7 +103,7 @@ test('each check finds its problem', () => {
   ];
   for (const [facts, request, expected] of rows) {
     const { findings } = planSetup(
-      situationOf({ ...REQUESTS['the first master'], ...request }, { ...BLANK, ...facts }),
+      setupStateOf({ ...REQUESTS['the first master'], ...request }, { ...EMPTY_MACHINE, ...facts }),
     );
     assert.equal(findings.map(({ level, name }) => `${level} ${name}`).join(), expected, JSON.stringify(facts));
   }
@@ -186,8 +186,12 @@ test('a restore continues its own earlier run, and rejects any other data', asyn
   for (const [flags, found, isOwn, expected] of rows) {
     const request = await requestOf('master', flags);
     const restore = request.restore ?? assert.fail();
-    const facts = { ...BLANK, ...found, record: { ...BLANK.record, restoring: isOwn ? idOf(restore) : 'other' } };
-    const { findings, stages } = planRestore(restore, situationOf(request, facts));
+    const facts = {
+      ...EMPTY_MACHINE,
+      ...found,
+      record: { ...EMPTY_MACHINE.record, restoring: isOwn ? idOf(restore) : 'other' },
+    };
+    const { findings, stages } = planRestore(restore, setupStateOf(request, facts));
     const planned = findings.map(({ name }) => name).join() || describeStages(stages);
     assert.match(isRestored(restore, facts) ? 'restored' : planned, expected);
   }
@@ -207,8 +211,8 @@ test('a flag of a restore is never ignored', async () => {
 
 test("a node's files fit its programs, and yield to the user's settings", () => {
   const withContainerd = (containerd: Facts['versions']['containerd'], dropIns = '') => ({
-    versions: { ...BLANK.versions, containerd },
-    containerd: { ...BLANK.containerd, dropIns },
+    versions: { ...EMPTY_MACHINE.versions, containerd },
+    containerd: { ...EMPTY_MACHINE.containerd, dropIns },
   });
   const rows: readonly [Partial<Facts>, RegExp, isExpected: boolean][] = [
     [withContainerd([1, 7, 0]), /version = 2.*grpc\.v1\.cri".registry/s, true],
@@ -217,7 +221,7 @@ test("a node's files fit its programs, and yield to the user's settings", () => 
     [withContainerd([2, 3, 0], 'version = 2'), /version = 4/, true],
     [withContainerd([2, 3, 0], '[plugins.cri.registry.mirrors."docker.io"]'), /config_path/, false],
     [{}, /proxy\.env \(secret/, true],
-    [{ containerd: { ...BLANK.containerd, hasProxy: true } }, /proxy\.env \(secret/, false],
+    [{ containerd: { ...EMPTY_MACHINE.containerd, hasProxy: true } }, /proxy\.env \(secret/, false],
     [{}, /MemoryMin=1786M.*systemReserved: \{memory: 1786Mi\}/s, true],
     [{ memoryBytes: 2 ** 30 }, /memory: 512Mi/, true],
     [{ kubeletSettings: 'kubeReserved:\n  memory: 1Gi' }, /systemReserved/, false],
@@ -226,7 +230,7 @@ test("a node's files fit its programs, and yield to the user's settings", () => 
     [{ podInterfaces: ['cni0'] }, /ip link delete cni0/, true],
   ];
   for (const [facts, pattern, isExpected] of rows) {
-    const { stages } = planSetup(situationOf(REQUESTS['the first master'], { ...BLANK, ...facts }));
+    const { stages } = planSetup(setupStateOf(REQUESTS['the first master'], { ...EMPTY_MACHINE, ...facts }));
     assert.equal(pattern.test(describeStages(stages)), isExpected, `${pattern} with ${JSON.stringify(facts)}`);
   }
 });
@@ -264,6 +268,6 @@ test("a name server on loopback gets a warning if it is in the kubelet's file", 
   for (const [text, count] of rows) {
     writeFileSync(path, text);
     const resolver = inspectResolver(REQUESTS['a worker'], { kubeletSettings, activeUnits: [] });
-    assert.equal(checkResolver({ ...BLANK, resolver }).length, count, text);
+    assert.equal(checkResolver({ ...EMPTY_MACHINE, resolver }).length, count, text);
   }
 });

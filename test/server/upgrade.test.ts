@@ -75,7 +75,7 @@ async function startMaster(t: TestContext, current: ClusterSettings) {
     kv,
     machine,
     clock: { ...nodeClock, after },
-    say: () => {},
+    print: () => {},
     connect: () => kv,
     sealKey: () => sealKey,
     publish: () => hooks.publish(),
@@ -261,7 +261,7 @@ test('a command that another overtakes repeats its checks, and announces only th
   const overtake = async (): Promise<void> => {
     for (const name of rivals.splice(0)) await changeSettings(io, { [name]: '7' });
   };
-  const slow = { ...io, say: (line: string) => lines.push(line), askServers: () => overtake().then(io.askServers) };
+  const slow = { ...io, print: (line: string) => lines.push(line), askServers: () => overtake().then(io.askServers) };
   const names = ['audit-log-maxage', 'audit-log-maxsize', 'audit-log-maxbackup'] as const;
   rivals.push(names[0]);
   await changeSettings(slow, { [names[1]]: '7' }, { validate: overtake });

@@ -40,12 +40,14 @@ export async function* runRound(admin: Admin, round: Round): AsyncGenerator<stri
   const victim = roles[role];
   const starts = masters.map(({ processes }) => processes.length);
   await workload.observeLeases(victim);
-  journal.say(`${fault.name} on ${victim.host.address} (${ROLES.filter((each) => roles[each] === victim).join(', ')})`);
+  journal.print(
+    `${fault.name} on ${victim.host.address} (${ROLES.filter((each) => roles[each] === victim).join(', ')})`,
+  );
   const period = await holdFault(admin, victim, { ...round, workload });
-  journal.say(`longest stalls: ${formatStalls(workload.clients, period)}`);
+  journal.print(`longest stalls: ${formatStalls(workload.clients, period)}`);
   yield* period.violations;
   await admin.awaitReturn(victim);
-  journal.say(`${victim.host.address} returned ${formatSeconds(performance.now() - period.endMs)} after healing`);
+  journal.print(`${victim.host.address} returned ${formatSeconds(performance.now() - period.endMs)} after healing`);
   workload.stop();
   const { acknowledged } = workload;
   for (const [i, master] of masters.entries()) {

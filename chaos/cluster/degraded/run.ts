@@ -41,7 +41,7 @@ try {
 }
 if (logs !== undefined) await saveLogs(logs);
 const findings = journal.lines.length;
-journal.say(findings === 0 ? `nothing was found: ${rounds.length} faults` : `${findings} findings`);
+journal.print(findings === 0 ? `nothing was found: ${rounds.length} faults` : `${findings} findings`);
 process.exit(findings === 0 ? 0 : 1);
 
 async function createMachine(host: Host): Promise<Master> {

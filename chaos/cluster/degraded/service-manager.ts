@@ -26,7 +26,7 @@ export async function superviseMaster(
     const code = String((await server.exited) ?? server.child.signalCode);
     if (signal.aborted) return;
     const lastLine = server.errors().trimEnd().split('\n').at(-1);
-    if (code !== lastCode) journal.say(`${master.host.address} exited with ${code}: ${lastLine?.slice(0, 300)}`);
+    if (code !== lastCode) journal.print(`${master.host.address} exited with ${code}: ${lastLine?.slice(0, 300)}`);
     lastCode = code;
     await pause(delayMs);
     if (!restarts || finalCodes.includes(code) || signal.aborted) return;

@@ -39,7 +39,7 @@ export interface ChaosClusterOptions {
 }
 
 /** A member's status; undefined when it does not respond in time. */
-export interface MemberLook {
+export interface PolledMember {
   readonly member: ChaosMember;
   readonly status: StatusResponse | undefined;
 }
@@ -114,7 +114,7 @@ export class ChaosCluster {
   }
 
   /** Queries the status of all members concurrently. */
-  async look(): Promise<readonly MemberLook[]> {
+  async polled(): Promise<readonly PolledMember[]> {
     const looks = await Promise.all(this.members.map(async (member) => ({ member, status: await statusOf(member) })));
     this.#learn(looks);
     return looks;
@@ -125,7 +125,7 @@ export class ChaosCluster {
    * with the latest term.
    */
   async leader(): Promise<ChaosMember | undefined> {
-    return leaderAmong(await this.look());
+    return leaderAmong(await this.polled());
   }
 
   /**
@@ -133,9 +133,9 @@ export class ChaosCluster {
    * at the deadline.
    */
   async untilReady(): Promise<void> {
-    let looks: readonly MemberLook[] = [];
+    let looks: readonly PolledMember[] = [];
     const agree = async (): Promise<boolean> => {
-      looks = await this.look();
+      looks = await this.polled();
       const leaders = new Set(looks.map(({ status }) => status?.leader ?? 0n));
       return leaders.size === 1 && !leaders.has(0n);
     };
@@ -143,7 +143,7 @@ export class ChaosCluster {
     if (!isReady) throw new NotReady(looks);
   }
 
-  #learn(looks: readonly MemberLook[]): void {
+  #learn(looks: readonly PolledMember[]): void {
     for (const { member, status } of looks) this.#network?.learn(status?.header?.memberId ?? 0n, member.name);
   }
 }
@@ -153,7 +153,7 @@ const portOf = (url: string): number => Number(new URL(url).port);
 /** Thrown if some members do not serve clients. */
 export class NotReady extends Error {
   override readonly name = 'NotReady';
-  constructor(looks: readonly MemberLook[]) {
+  constructor(looks: readonly PolledMember[]) {
     const lines = looks.map(({ member, status }) => {
       if (status !== undefined) return `${member.name} thinks that ${status.leader.toString(16)} leads`;
       return `${member.name} (${member.process.isDown ? 'down' : `pid ${member.process.pid}`}) does not answer`;
@@ -163,19 +163,19 @@ export class NotReady extends Error {
 }
 
 /** Returns the member with the latest term among those that claim to lead. */
-export function leaderAmong(looks: readonly MemberLook[]): ChaosMember | undefined {
-  let best: MemberLook | undefined;
-  for (const look of looks) {
-    const { status } = look;
+export function leaderAmong(looks: readonly PolledMember[]): ChaosMember | undefined {
+  let best: PolledMember | undefined;
+  for (const polled of looks) {
+    const { status } = polled;
     if (status === undefined || status.leader === 0n || status.header?.memberId !== status.leader) continue;
-    if (best?.status === undefined || status.raftTerm > best.status.raftTerm) best = look;
+    if (best?.status === undefined || status.raftTerm > best.status.raftTerm) best = polled;
   }
   return best?.member;
 }
 
 async function statusOf({ kv, process }: ChaosMember): Promise<StatusResponse | undefined> {
   if (process.isDown || process.isPaused) return undefined;
-  return kv.status({ timeoutMs: CLUSTER_LIMITS.lookTimeoutMs }).catch(() => undefined);
+  return kv.status({ timeoutMs: CLUSTER_LIMITS.statusTimeoutMs }).catch(() => undefined);
 }
 
 function memberArgs(member: ChaosMember, all: readonly MemberLayout[]): readonly string[] {

@@ -18,7 +18,7 @@ import { ProcessBox } from './box.ts';
 const seed = Number(process.argv[2]);
 if (!Number.isInteger(seed)) throw new Error('the argument must be a seed');
 const journal = new Journal((line) => process.stdout.write(`${line}\n`));
-const note = (line: string): void => journal.say(line);
+const note = (line: string): void => journal.print(line);
 const network = await createNetwork(sizeOf(seed) + 2, { includesSelf: true });
 const folder = await temporaryFolder();
 const keyFile = join(folder.path, 'backup.key');

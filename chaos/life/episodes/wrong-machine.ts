@@ -30,14 +30,14 @@ export const useWrongMachine: Episode = async (life, controls) => {
   box.flags = flags;
   box.start();
 
-  const blank = lab.boxes.at(-1) as Box;
-  await blank.powerOff();
-  await blank.erase();
-  blank.history.isReplaced = true;
-  await expectRejected(life, blank, [...onMasters, ['cluster rebuild'], ['cluster remove', box.name]]);
-  blank.archiveUrl = life.archiveUrl;
-  blank.flags = { restore: 'latest', 'restore-timeline': String(life.archived.timeline) };
-  if (await startOnce(life, blank)) lab.fail(`${blank.name} has restored a cluster that still runs`);
+  const empty = lab.boxes.at(-1) as Box;
+  await empty.powerOff();
+  await empty.erase();
+  empty.history.isReplaced = true;
+  await expectRejected(life, empty, [...onMasters, ['cluster rebuild'], ['cluster remove', box.name]]);
+  empty.archiveUrl = life.archiveUrl;
+  empty.flags = { restore: 'latest', 'restore-timeline': String(life.archived.timeline) };
+  if (await startOnce(life, empty)) lab.fail(`${empty.name} has restored a cluster that still runs`);
   await checkSides(life, { phase: 'after the wrong commands', running: [life.masters] });
   assertRan(life.masters.filter((other) => other !== box));
 };

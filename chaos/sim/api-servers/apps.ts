@@ -16,7 +16,7 @@ const THINK_MS = 300;
 const CONVERGE_MS = 240_000;
 /** A short timeout keeps the user busy while an API server is paused. */
 const CALL = { timeoutMs: 1_000 };
-const LOOK_MS = 1_000;
+const PROBE_MS = 1_000;
 
 const KINDS = ['Deployment', 'Deployment', 'StatefulSet', 'DaemonSet', 'Job'] as const;
 type Kind = (typeof KINDS)[number];
@@ -62,7 +62,7 @@ export class AppsWorkload implements ClusterWorkload {
     const deadlineMs = time.nowMs() + CONVERGE_MS;
     let violations: Violations;
     do {
-      await time.sleep(LOOK_MS);
+      await time.sleep(PROBE_MS);
       violations = checkConverged(this.#objects());
     } while (violations.length > 0 && time.nowMs() < deadlineMs);
     return [...this.#refusals, ...checkPodHistory(this.#versions), ...violations].slice(0, KUBE_LIMITS.maxViolations);

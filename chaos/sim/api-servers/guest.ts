@@ -16,7 +16,7 @@ import { type SimApiServer, startApiServer } from './server.ts';
 import { SimTransport, type Station } from './transport.ts';
 
 /** The interval between checks of which processes are running. */
-const LOOK_MS = 20;
+const PROBE_MS = 20;
 
 /**
  * An API server with its controllers on each of the first members, and the clients of the real clusters' runs on them.
@@ -97,7 +97,7 @@ export class ApiServers implements Guest {
       });
       this.#servers.set(member.name, server);
     }
-    this.#world.clock.after(LOOK_MS, () => this.#keepServers());
+    this.#world.clock.after(PROBE_MS, () => this.#keepServers());
   }
 
   #stationAt(address: string): Station | undefined {

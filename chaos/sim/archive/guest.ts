@@ -34,7 +34,7 @@ export const LIMITS: Partial<ArchiverLimits> = {
   baseRetryMs: 200,
 };
 
-const LOOK_MS = 5;
+const PROBE_MS = 5;
 const CATCH_UP_MS = 30_000;
 
 /**
@@ -103,7 +103,7 @@ export class Archivers implements Guest {
         limits: { ...LIMITS, tailBytes: this.#tailBytes },
       });
     }
-    world.clock.after(LOOK_MS, () => this.#attach());
+    world.clock.after(PROBE_MS, () => this.#attach());
   }
 
   async #keepPruning(): Promise<void> {

@@ -22,7 +22,7 @@ const NOTICE_MS = 2 * PROOF_INTERVAL_MS + 1000;
 const REPAIR_MS = 30_000;
 /** The newest point must include the writes that are older than this. */
 const LAG_MS = 2000;
-const LOOK_MS = 20;
+const PROBE_MS = 20;
 const CHECK_MS = 500;
 
 /**
@@ -53,7 +53,7 @@ export class ArchiveLifecycle implements Guest {
       scrubObjects: prng.pick([0, 4]),
       faults: { failed: prng.pick([0, 0.002]), outage: prng.pick([0, 0.0005]), lost: 0 },
     };
-    this.#look();
+    this.#probe();
     this.#operating = Promise.all([this.#operate(), this.#keepChecking()]);
   }
 
@@ -70,7 +70,7 @@ export class ArchiveLifecycle implements Guest {
     return this.#violations.slice(0, 1).map((text) => `archive: ${text}`);
   }
 
-  #look(): void {
+  #probe(): void {
     const world = this.#world;
     if (this.#isClosed || world.isStopped) return;
     for (const run of this.#masters.keys()) if (run.isOver) this.#masters.delete(run);
@@ -83,7 +83,7 @@ export class ArchiveLifecycle implements Guest {
     }
     for (const name of this.#objects.objects.keys())
       if (!this.#storedMs.has(name)) this.#storedMs.set(name, world.clock.nowMs());
-    world.clock.after(LOOK_MS, () => this.#look());
+    world.clock.after(PROBE_MS, () => this.#probe());
   }
 
   async #keepChecking(): Promise<void> {
@@ -160,7 +160,7 @@ export class ArchiveLifecycle implements Guest {
     this.#keys = keys;
     for (const [run, master] of [...this.#masters]) {
       // A rollout waits for a frozen master, whose uploads in progress use its old keys.
-      while (isFrozen(run) && !world.isOver) await world.clock.sleep(LOOK_MS);
+      while (isFrozen(run) && !world.isOver) await world.clock.sleep(PROBE_MS);
       if (!run.isOver) master.useKeys(keys);
       await world.clock.sleep(300);
     }

@@ -107,8 +107,8 @@ function startMasters(world: World, archive: Archive): readonly Archiver[] {
     const { member } = running;
     const archiver = new Archiver(member, { ...masterOptions(member), archive, logger, files, retention: RETENTION });
     const watch = new ArchiveWatch();
-    const look = () => watch.read({ store: archive.store, sealKey: SEAL_KEY, own: archiver.workingTimeline });
-    every(world.clock, GENERATION_LIMITS.readArchiveMs, () => void look());
+    const probe = () => watch.read({ store: archive.store, sealKey: SEAL_KEY, own: archiver.workingTimeline });
+    every(world.clock, GENERATION_LIMITS.readArchiveMs, () => void probe());
     return archiver;
   });
 }

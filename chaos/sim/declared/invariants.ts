@@ -28,7 +28,7 @@ function checkWrites(scene: Scene, { ready, intact }: Readonly<Record<'ready' | 
   const holders = (key: string): readonly Pod[] => release.pods.filter((pod) => keysOf(scene, pod).includes(key));
   const isServed = (key: string): boolean => ready.every((pod) => holders(key).includes(pod));
   const isFoundedOver = (holder: Pod): boolean => !isServed(keysOf(scene, holder)[0] ?? '');
-  // Without an archive, nothing shows blank members that stopped ones have data. A majority of those prevails later.
+  // Without an archive, nothing shows empty members that stopped ones have data. A majority of those prevails later.
   const mustPrevail = (holder: Pod): boolean => hasArchive || (intact.includes(holder) && isOldest(scene, holder));
   const isKept = (key: string): boolean => holders(key).some((pod) => !(isFoundedOver(pod) && mustPrevail(pod)));
   const lost = ledger.promised.filter((key) => !isServed(key) && !isKept(key));

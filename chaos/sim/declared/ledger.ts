@@ -1,6 +1,6 @@
 import type { MemberId } from '../../../base/brand.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import { generationOf, sightingOf } from '../../../member/lineage/relation.ts';
+import { generationOf, observationOf } from '../../../member/lineage/relation.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Pod } from './pod.ts';
 
@@ -36,7 +36,7 @@ export class Ledger {
     return [...this.#writes.keys()].filter((key) => !this.#announced.has(key));
   }
 
-  /** Returns undefined if the volume is blank, or its member was removed. */
+  /** Returns undefined if the volume is empty, or its member was removed. */
   heldBy(pod: Pod): Held | undefined {
     const held = this.#held.get(pod);
     return this.hasData(pod) && !this.#removed.has(`${held?.generation} ${held?.id}`) ? held : undefined;
@@ -51,16 +51,16 @@ export class Ledger {
   observe(): void {
     for (const pod of this.#pods) {
       const member = pod.serving?.member;
-      const sighting = member && sightingOf(member.keeper.standing, 0);
-      if (member === undefined || sighting === undefined) continue;
+      const observation = member && observationOf(member.keeper.status, 0);
+      if (member === undefined || observation === undefined) continue;
       const has = (key: string): boolean => {
         const plan = member.machine.range({ ...EMPTY_RANGE_REQUEST, key, keysOnly: true });
         return plan.type === 'ready' && plan.kvs.length === 1;
       };
       if ((this.heldBy(pod)?.id ?? member.id) !== member.id) this.discarders.push(pod.name);
       this.#held.set(pod, {
-        generation: generationOf(sighting),
-        forks: sighting.lineage.forks.length,
+        generation: generationOf(observation),
+        forks: observation.lineage.forks.length,
         id: member.id,
         voters: member.machine.conf().voters,
         revision: member.machine.revision,
@@ -68,7 +68,7 @@ export class Ledger {
         volume: pod.volumesLost,
       });
       for (const { generation, id } of this.#held.values())
-        if (generation === generationOf(sighting) && member.machine.isMemberRemoved(id as MemberId))
+        if (generation === generationOf(observation) && member.machine.isMemberRemoved(id as MemberId))
           this.#removed.add(`${generation} ${id}`);
     }
   }

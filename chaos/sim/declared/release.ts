@@ -108,7 +108,7 @@ export class Release {
     if (replicas === 0) return true;
     const site = this.#site;
     const io = { clock: site.clock, network: site.world.network.hostNamed('hook') };
-    const say = (line: string): void => site.note(() => `hook: ${line}`);
+    const print = (line: string): void => site.note(() => `hook: ${line}`);
     const [declared, former, skipsStopped] = [this.#first(replicas), this.#first(pods), waitMs === 0];
     try {
       await shrinkCluster(io, {
@@ -119,12 +119,12 @@ export class Release {
         isDryRun: false,
         skipsStopped,
         isForced,
-        say,
+        print,
       });
       return true;
     } catch (error) {
       if (!(error instanceof ExitError)) throw error;
-      say(error.message);
+      print(error.message);
       return false;
     }
   }

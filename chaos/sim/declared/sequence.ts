@@ -20,7 +20,7 @@ const STEADY_MS = 8000;
 /** Longer than the time in which members get a new declaration, and act on it. */
 const WHOLE_MS = 4000;
 const SETTLE_MS = 120_000;
-const LOOK_MS = 1000;
+const PROBE_MS = 1000;
 /** The time in which followers and the archive get a write. */
 const SPREAD_MS = 3000;
 const MAX_REMEDIES = 8;
@@ -75,7 +75,7 @@ async function settle(scene: Scene): Promise<void> {
     let last = { key: '', sinceMs: 0 };
     last.key === '' || clock.nowMs() - last.sinceMs < (isWhole(scene) ? WHOLE_MS : STEADY_MS);
   ) {
-    await clock.sleep(LOOK_MS);
+    await clock.sleep(PROBE_MS);
     ledger.observe();
     if (keyOf(scene) !== last.key) last = { key: keyOf(scene), sinceMs: clock.nowMs() };
     if (clock.nowMs() > endMs) return fail(scene, 'the members keep changing');

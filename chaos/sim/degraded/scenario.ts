@@ -17,7 +17,7 @@ import { type HeldLease, startClients } from './workloads.ts';
 
 const START_MS = 30_000;
 const WARM_UP_MS = 5000;
-const LOOK_MS = 250;
+const PROBE_MS = 250;
 const ROUND_TRIPS_MS = [0.4, 2, 20];
 const FAULTS = Object.entries(LASTING_FAULTS);
 /** The roles of a victim, each with the function that finds its holder. */
@@ -53,7 +53,7 @@ export async function startMasters(world: World, options: MasterOptions): Promis
   assert(await world.until(() => address.areAllReady, START_MS), 'all masters become ready');
   const leases: HeldLease[] = [];
   const clients = members.flatMap(({ name }) => startClients({ world, address, host: name }, leases));
-  every(clock, LOOK_MS, () => recordExpiries(world, leases));
+  every(clock, PROBE_MS, () => recordExpiries(world, leases));
   await moveLeaderAtRandom(world);
   await world.run(WARM_UP_MS * (1 + prng.unit()));
   return { clients, leases };
@@ -61,7 +61,7 @@ export async function startMasters(world: World, options: MasterOptions): Promis
 
 /** The first leader usually wins the controllers too, which makes two roles one. Odd seeds always separate them. */
 async function moveLeaderAtRandom(world: World): Promise<void> {
-  await world.run(LOOK_MS);
+  await world.run(PROBE_MS);
   const candidates = world.members.filter((each) => world.plan.seed % 2 === 0 || each !== findControllersLeader(world));
   const [from, to] = [world.leader, world.prng.pick(candidates)].map((machine) => machine?.running?.member);
   if (to !== undefined) void from?.moveLeader(to.id, from.deadline());

@@ -107,18 +107,18 @@ export class SimBox implements Box {
 
   async run([name, ...args]: CommandLine, { killAfterMs }: Parameters<Box['run']>[1] = {}): Promise<Result> {
     let output = '';
-    const say = (line: string): void => {
+    const printLine = (line: string): void => {
       output += `${line}\n`;
       if (name !== 'status' && name !== 'kubeconfig') this.#site.note(() => `${this.name} ${name}: ${line}`);
     };
     const flag = (wanted: string) => args.find((arg) => `${arg}=`.startsWith(`--${wanted}=`))?.slice(wanted.length + 3);
-    const result = await this.#spawn(say, async ({ process }, host) => {
+    const result = await this.#spawn(printLine, async ({ process }, host) => {
       if (killAfterMs !== undefined) process.clock.after(killAfterMs, () => process.kill());
       await PROGRAMS[name]({
         machine: machineAt(host, ROOT),
         first: args[0] ?? '',
         flag,
-        say,
+        print: printLine,
         settings: this.#settings,
       });
     });

@@ -45,7 +45,7 @@ interface Invoked {
   readonly first: string;
   /** Returns the value of a flag, which is empty for a switch. */
   flag(name: string): string | undefined;
-  say(line: string): void;
+  print(line: string): void;
   /** The flags of the master. */
   readonly settings: Settings;
 }
@@ -54,13 +54,13 @@ const TIMEOUT_MS = 45_000;
 const FOR_REAL = { isDryRun: false };
 
 export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked: Invoked) => Promise<unknown>>> = {
-  status: async ({ machine, say }) => {
+  status: async ({ machine, print }) => {
     const master = requireRecord(machine);
     const access = { connection: storeAccess(machine, master), apiAccess: adminAccess(machine) };
     const cluster = await observeCluster({ host: machine, master, ...access, timeoutMs: 3000 });
-    say(JSON.stringify({ ...cluster, problems: findProblems(cluster, machine.clock.wallMs()) }));
+    print(JSON.stringify({ ...cluster, problems: findProblems(cluster, machine.clock.wallMs()) }));
   },
-  kubeconfig: async ({ machine, flag, say }) => {
+  kubeconfig: async ({ machine, flag, print }) => {
     const ca = await readPair(`${machine.pki}/ca`, machine.disk);
     assertCanSign(`${machine.pki}/ca`, ca);
     const client = issueClient(
@@ -69,47 +69,47 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
       machine.clock.wallMs(),
     );
     await recordIssued(machine, client.certificatePem).catch(() => undefined);
-    say(kubeconfig('', ca.certificatePem, client));
+    print(kubeconfig('', ca.certificatePem, client));
   },
-  upgrade: async ({ machine, flag, say }) => {
-    const { outcome, findings } = await upgrade(machine, { ...FOR_REAL, to: flag('to') as Release, say });
+  upgrade: async ({ machine, flag, print }) => {
+    const { outcome, findings } = await upgrade(machine, { ...FOR_REAL, to: flag('to') as Release, print });
     if (outcome === 'blocked' || outcome === 'returned')
       throw createFailure(findings.map(({ message }) => message).join('; '));
   },
-  'token create': async ({ machine, say }) =>
-    say((await createFor(machine, { ttlMs: MASTER_LIMITS.tokenTtlMs, isForNode: false, server: undefined })).command),
+  'token create': async ({ machine, print }) =>
+    print((await createFor(machine, { ttlMs: MASTER_LIMITS.tokenTtlMs, isForNode: false, server: undefined })).command),
   'token delete': ({ machine, first }) => deleteFor(machine, first),
-  'cluster remove': ({ machine, first, say }) => removeMaster(machine, { ...FOR_REAL, which: first, say }),
-  'cluster rebuild': ({ machine, say }) => rebuildMaster(machine, { say }),
-  'cluster recover': async ({ machine, flag, say }) =>
-    linesOf(await recoverMaster(machine, { ...FOR_REAL, isForced: flag('force') !== undefined })).forEach(say),
-  'cluster resume': async ({ machine, say }) => linesOf(await resumeMaster(machine, FOR_REAL)).forEach(say),
+  'cluster remove': ({ machine, first, print }) => removeMaster(machine, { ...FOR_REAL, which: first, print }),
+  'cluster rebuild': ({ machine, print }) => rebuildMaster(machine, { print }),
+  'cluster recover': async ({ machine, flag, print }) =>
+    linesOf(await recoverMaster(machine, { ...FOR_REAL, isForced: flag('force') !== undefined })).forEach(print),
+  'cluster resume': async ({ machine, print }) => linesOf(await resumeMaster(machine, FOR_REAL)).forEach(print),
   'config set': configure,
   'config unset': configure,
-  'secrets give-up': ({ machine, flag, say }) => giveUp(machine, { confirm: flag('confirm'), say }),
-  'secrets rotate': ({ machine, say }) => rotateSecrets(machine, say),
-  'certs rotate': async ({ machine, flag, say }) =>
+  'secrets give-up': ({ machine, flag, print }) => giveUp(machine, { confirm: flag('confirm'), print }),
+  'secrets rotate': ({ machine, print }) => rotateSecrets(machine, print),
+  'certs rotate': async ({ machine, flag, print }) =>
     flag('ca') === undefined
       ? reissueLeaves(machine, {
           ...requireRecord(machine),
           leaves: masterLeaves(machine, { apiHosts: [], storeHosts: [] }),
         })
-      : rotateAuthorities(machine, { isFinal: flag('finish') !== undefined, timeoutMs: TIMEOUT_MS, say }),
-  'certs revoke': ({ machine, first, flag, say }) => {
+      : rotateAuthorities(machine, { isFinal: flag('finish') !== undefined, timeoutMs: TIMEOUT_MS, print }),
+  'certs revoke': ({ machine, first, flag, print }) => {
     const [user, untilMs] = [flag('user'), machine.clock.wallMs()];
-    return revoke(machine, user ? { users: [user], untilMs, allowsUnlisted: true } : { certificate: first }, say);
+    return revoke(machine, user ? { users: [user], untilMs, allowsUnlisted: true } : { certificate: first }, print);
   },
   'snapshot save': ({ machine, first }) =>
     onStore(machine, 'cannot save a snapshot', async (kv) => {
       const pieces = await collect(kv.snapshot());
       await machine.disk.writeFileAtomically(first, Buffer.concat(pieces.map(({ blob }) => blob)));
     }),
-  'snapshot restore': async ({ machine, first, flag, say }) => {
+  'snapshot restore': async ({ machine, first, flag, print }) => {
     const settings = { ...restoreSettings(new Map([['data-dir', machine.root]])), pki: flag('pki') ?? '' };
-    describePlan(await restoreMasterSnapshot(first, settings, machine)).forEach(say);
+    describePlan(await restoreMasterSnapshot(first, settings, machine)).forEach(print);
   },
   'controllers resume': ({ machine }) => resumeControllers(machine),
-  'backup forget': ({ machine, say }) => forgetArchives(machine, { ...FOR_REAL, say }),
+  'backup forget': ({ machine, print }) => forgetArchives(machine, { ...FOR_REAL, print }),
   'backup now': ({ machine }) =>
     onStore(machine, 'cannot request a base', (kv) => requestBase(kv, { ...machine, timeoutMs: TIMEOUT_MS })),
   'backup prune': (invoked) =>
@@ -144,19 +144,19 @@ const linesOf = ({ summary, lines }: Outcome): readonly string[] => [
   ...lines,
 ];
 
-function configure({ machine, first, say }: Invoked): Promise<void> {
+function configure({ machine, first, print }: Invoked): Promise<void> {
   const [name = '', value] = first.split(/=(.*)/);
-  return setSettings(machine, new Map([[requireClusterName(name), value]]), { say });
+  return setSettings(machine, new Map([[requireClusterName(name), value]]), { print });
 }
 
 async function report(
-  { machine, settings, say }: Invoked,
+  { machine, settings, print }: Invoked,
   work: (archive: Archive) => ReturnType<typeof verifyReport>,
 ): Promise<void> {
   const archive = settings.has('backup-url')
     ? requiredArchive(settings)
     : archiveIn(readCopy(machine)?.settings?.values ?? {});
   const { lines, isFailure } = await withArchive(archive, work, machine);
-  lines.forEach(say);
+  lines.forEach(print);
   if (isFailure) throw createFailure(lines.join(' '));
 }

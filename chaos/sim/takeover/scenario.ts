@@ -71,11 +71,11 @@ async function runProcess(world: World, source: SimEtcd, process: SimProcess): P
     initialCluster,
     initialClusterState: position === 0 ? 'new' : 'existing',
   } as const;
-  const say = (fields: object, text: string): void =>
+  const print = (fields: object, text: string): void =>
     world.note(() => `${machine.name}: ${text} ${JSON.stringify(fields)}`);
   const options = {
     etcd: source.connect(process),
-    logger: { info: say, warn: say, error: say },
+    logger: { info: print, warn: print, error: print },
     signal: new Cancellation(),
   };
   for (; ; await sleep(io.clock, 200)) {

@@ -26,7 +26,7 @@ export class TlsSource {
   #seen: string | undefined;
   /** The reason why the last reload failed, so that it is reported only once. */
   #failed: string | undefined;
-  #looking: Promise<void> | undefined;
+  #reloading: Promise<void> | undefined;
 
   /** Errors: TlsFileError. */
   constructor(settings: TlsSettings, onEvent: (event: TlsEvent) => void = () => undefined) {
@@ -41,14 +41,14 @@ export class TlsSource {
 
   /** Returns the current material. Concurrent handshakes share one check of the files. */
   async current(): Promise<TlsMaterial> {
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined;
+    this.#reloading ??= this.#reload().finally(() => {
+      this.#reloading = undefined;
     });
-    await this.#looking;
+    await this.#reloading;
     return this.#material;
   }
 
-  async #look(): Promise<void> {
+  async #reload(): Promise<void> {
     const { signature, isSettled } = await signatureOf(this.#files);
     if (signature === this.#seen) return;
     this.#seen = isSettled ? signature : undefined;

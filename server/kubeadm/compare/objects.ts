@@ -38,7 +38,7 @@ export interface ObjectSources {
  */
 export async function compareObjects(
   sources: ObjectSources,
-  { report, say }: { readonly report: Report; readonly say: (line: string) => void },
+  { report, print }: { readonly report: Report; readonly print: (line: string) => void },
 ): Promise<number> {
   const outcomes = new Outcomes();
   const untilMs = performance.now() + ADOPT_LIMITS.objectsMs;
@@ -56,8 +56,10 @@ export async function compareObjects(
       outcomes.add({ resource, path: objectPath(place.namespace, place.name) }, outcome);
     }
   };
-  const stopSaying = every(nodeClock, ADOPT_LIMITS.progressMs, () => say(`compared ${outcomes.total} objects so far`));
-  await Promise.all(Array.from({ length: ADOPT_LIMITS.concurrentObjects }, work)).finally(stopSaying);
+  const stopPrinting = every(nodeClock, ADOPT_LIMITS.progressMs, () =>
+    print(`compared ${outcomes.total} objects so far`),
+  );
+  await Promise.all(Array.from({ length: ADOPT_LIMITS.concurrentObjects }, work)).finally(stopPrinting);
   outcomes.writeTo(report);
   return sources.real === undefined ? 0 : outcomes.compared;
 }

@@ -30,15 +30,15 @@ import { isRetired, retire } from './local.ts';
 import { exportStore, finishAdoption } from './steps.ts';
 import { assertHasEtcdutl, assertKubeadmFits, findOlderReader, hashSnapshot, restoreEtcd } from './way-back.ts';
 
-type Say = RolloutIo['say'];
+type Print = RolloutIo['print'];
 
 /** Makes the masters the store, and stops etcd, the controller managers and the schedulers. */
-export async function finish(machine: MasterMachine, say: Say): Promise<void> {
+export async function finish(machine: MasterMachine, print: Print): Promise<void> {
   const record = requireAdopted(machine);
   const members = storeAccess(machine, record);
   const { kubeadm } = record;
   const list = (etcd: KvClient) => etcd.memberList({ linearizable: false }, CALL);
-  await runStep(machine, { name: 'finish', say }, (io) =>
+  await runStep(machine, { name: 'finish', print }, (io) =>
     finishAdoption(io, {
       storePrefix: registrationOf(record).storePrefix,
       isSwitched: async () => (await takeoverStatus(members)).phase === 'switched',
@@ -46,13 +46,13 @@ export async function finish(machine: MasterMachine, say: Say): Promise<void> {
       switchStores: () => switchTakeover(members),
     }),
   );
-  say(
+  print(
     `The cluster runs on Keelson.${kubeadm.etcdPeer ? '' : ' Stop etcd: it rejects writes, and its data is outdated.'}`,
   );
 }
 
 /** Ends an adoption that is not finished, and gives this master back to its kube-apiserver. */
-export async function abandon(machine: MasterMachine, say: Say): Promise<void> {
+export async function abandon(machine: MasterMachine, print: Print): Promise<void> {
   const record = requireAdopted(machine);
   const { kubeadm } = record;
   if (!isOnEtcd(record.adoption))
@@ -60,13 +60,13 @@ export async function abandon(machine: MasterMachine, say: Say): Promise<void> {
   if (!isRetired(machine)) await leaveCluster(machine, record);
   await retire(machine);
   await moveManifests(kubeadm.directory, COMPONENTS, ACTIVE);
-  say(`${record.name} is a kubeadm master again. Disable its keelson service, and delete ${machine.root}.`);
+  print(`${record.name} is a kubeadm master again. Disable its keelson service, and delete ${machine.root}.`);
   await onEtcd(machine, "cannot delete Keelson's keys in etcd", async (etcd) => {
     await commit(etcd, [ADOPTION_REPORTS.delete(record.peerUrl)]);
     const { step, revision, reports } = await readProgress(etcd);
     if (step?.stage !== 'abandoned') return;
     if (reports.length === 0) await writeStep(etcd, undefined, revision);
-    else say(`When its kube-apiserver is ready, run this command on: ${reports.map(({ name }) => name).join(', ')}.`);
+    else print(`When its kube-apiserver is ready, run this command on: ${reports.map(({ name }) => name).join(', ')}.`);
   });
 }
 
@@ -94,24 +94,24 @@ async function leaveCluster(machine: MasterMachine, record: AdoptedRecord): Prom
     clock: machine.clock,
     which: record.address,
     isDryRun: false,
-    say: () => undefined,
+    print: () => undefined,
   }).catch(tolerate);
 }
 
 interface ExportOptions {
-  readonly say: Say;
+  readonly print: Print;
   readonly save: (file: string, member: KvClientOptions) => Promise<void>;
 }
 
 /** Stops all API servers, and saves the store for `revert`. */
-export async function exportTo(machine: MasterMachine, file: string, { say, save }: ExportOptions): Promise<void> {
+export async function exportTo(machine: MasterMachine, file: string, { print, save }: ExportOptions): Promise<void> {
   const record = requireAdopted(machine);
   if (machine.files.exists(file)) throw new UsageError(`--export: ${file} exists already`);
   if (!machine.files.exists(dirname(file))) throw new UsageError(`--export: ${dirname(file)} does not exist`);
   machine.checkDirectory('export', dirname(file));
   const isStacked = record.kubeadm.etcdPeer !== undefined;
   if (isStacked) await assertHasEtcdutl();
-  assertKubeadmFits(machine, record.kubeadm, say);
+  assertKubeadmFits(machine, record.kubeadm, print);
   const own = { ...storeAccess(machine, record), endpoints: [record.clientUrl] };
   const saveOwn = async (): Promise<string> => {
     // A snapshot has only what its member has applied, which a linearizable read brings up to date.
@@ -119,18 +119,18 @@ export async function exportTo(machine: MasterMachine, file: string, { say, save
     await save(file, own);
     return hashSnapshot(file);
   };
-  const older = findOlderReader(machine, record.kubeadm, say);
-  await runStep(machine, { name: 'export', say }, async (io) => {
+  const older = findOlderReader(machine, record.kubeadm, print);
+  await runStep(machine, { name: 'export', print }, async (io) => {
     if (older !== undefined) await warnOfLosses(io.kv, older);
     await exportStore(io, () => (older === undefined ? saveOwn() : withOlderRevisions(io.kv, older, saveOwn)));
   });
-  say(
+  print(
     `Saved ${file}. ${isStacked ? 'Copy' : 'Restore etcd from it. Then copy'} it to each master, and run there: keelson adopt --revert ${file}`,
   );
 }
 
 /** Gives this master back to kubeadm's programs, with the data of the last export. */
-export async function revert(machine: MasterMachine, file: string, say: Say): Promise<void> {
+export async function revert(machine: MasterMachine, file: string, print: Print): Promise<void> {
   const { name, kubeadm, adoption } = requireAdopted(machine);
   const exported = adoption?.stage === 'stopped' ? adoption.exported : undefined;
   if (exported === undefined) throw new UsageError('--revert: run keelson adopt --export on one master first');
@@ -141,11 +141,11 @@ export async function revert(machine: MasterMachine, file: string, say: Say): Pr
     if (JSON.stringify(requireRecord(machine).adoption) !== JSON.stringify(adoption))
       throw createFailure('another keelson adopt has run at the same time, and the snapshot is outdated');
   };
-  if (kubeadm.etcdPeer !== undefined) await restoreEtcd(file, { kubeadm, exported, beforeReplacing: leave, say });
+  if (kubeadm.etcdPeer !== undefined) await restoreEtcd(file, { kubeadm, exported, beforeReplacing: leave, print });
   else if ((await onEtcd(machine, 'cannot reach etcd', readProgress)).revision === exported.revision) await leave();
   else throw createFailure(`etcd does not have the data of ${file}; restore it first. Nothing was done`);
   await moveManifests(kubeadm.directory, COMPONENTS, ACTIVE);
-  say(
+  print(
     `${name} is a kubeadm master again. Disable its keelson service, and delete ${machine.root} once the cluster works.`,
   );
 }
@@ -162,11 +162,11 @@ function requireAdopted(machine: MasterMachine): AdoptedRecord {
 
 function runStep(
   machine: MasterMachine,
-  { name, say }: { readonly name: string; readonly say: Say },
+  { name, print }: { readonly name: string; readonly print: Print },
   work: (io: RolloutIo) => Promise<void>,
 ): Promise<void> {
   return runAudited(machine, { verb: 'post', path: `adoption/${name}` }, () =>
-    withRolloutIo(machine, { what: `cannot ${name}`, say, timeoutMs: ADOPT_LIMITS.stepMs }, work),
+    withRolloutIo(machine, { what: `cannot ${name}`, print, timeoutMs: ADOPT_LIMITS.stepMs }, work),
   );
 }
 

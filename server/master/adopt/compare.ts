@@ -32,7 +32,7 @@ export interface Compared {
   readonly pki: KubeadmPki;
   readonly findings: Findings;
   /** Prints progress. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 type Aspect = 'discovery' | 'tls' | 'api' | 'store';
@@ -154,13 +154,13 @@ function listApiSteps(
   ];
 }
 
-async function compareStored({ trial, store: { kv }, real, own, report, say }: Comparison): Promise<number> {
+async function compareStored({ trial, store: { kv }, real, own, report, print }: Comparison): Promise<number> {
   const { storePrefix: prefix, encryption } = trial.settings;
   const resources = await storedResources(valuesIn(kv), {
     prefix,
     transformerOf: encryption?.read().transformerOf ?? unencrypted,
   });
-  const objects = await compareObjects({ etcd: kv, prefix, resources, real, own }, { report, say });
+  const objects = await compareObjects({ etcd: kv, prefix, resources, real, own }, { report, print });
   const sizeBytes = trial.store.writtenBytes();
   const { quotaBytes } = trial;
   if (quotaBytes > 0 && sizeBytes > quotaBytes)

@@ -25,7 +25,7 @@ import type { KubeadmPki } from './kubeadm-pki.ts';
 import { withKubeadmSettings } from './local.ts';
 import type { PlannedMaster } from './trial.ts';
 
-type Say = (line: string) => void;
+type Print = (line: string) => void;
 
 interface Adopter {
   readonly etcd: KvClient;
@@ -34,37 +34,37 @@ interface Adopter {
   readonly cluster: ClusterSettings;
   /** Runs the master beside the real one. Errors: UsageError for a blocker. */
   readonly compare: (master: Omit<PlannedMaster, 'settings'>) => Promise<void>;
-  readonly say: Say;
+  readonly print: Print;
 }
 
 /**
  * Plans the first start of a master with --adopt. The first one founds the cluster, and records that in etcd; the
  * others join it. Errors: UsageError for a blocker; ExitError.
  */
-export async function planAdoption(command: MasterCommand, say: Say): Promise<MasterPlan> {
+export async function planAdoption(command: MasterCommand, print: Print): Promise<MasterPlan> {
   const directory = command.settings.get('adopt');
-  const compared = await requireAdoptable(command.settings, say);
+  const compared = await requireAdoptable(command.settings, print);
   const { kubeadm, pki, findings } = compared;
   const { cluster, own, settings } = combineSettings(kubeadm, command.settings);
   const compare: Adopter['compare'] = async (master) => {
     const checked = findings.all.length;
-    say('comparing with the kube-apiserver and etcd');
+    print('comparing with the kube-apiserver and etcd');
     await compareServers({ ...master, settings: withKubeadmSettings(command.settings, { settings: own }) }, compared);
     assertNoBlocker(findings);
-    for (const finding of findings.all.slice(checked)) say(describeFinding(finding));
+    for (const finding of findings.all.slice(checked)) print(describeFinding(finding));
   };
   const planning = using(command.machine.connect(etcdAccess({ directory })), async (etcd) => {
     const { members } = await etcd.memberList({ linearizable: true }, CALL);
     const { kept, etcdPeer } = kubeadm;
     // The kube-apiserver of a stacked etcd knows only its own member.
     const etcdUrls = etcdPeer === undefined ? [] : members.flatMap(({ clientURLs }) => clientURLs);
-    const plan = await foundOrJoin({ ...command, settings }, { etcd, pki, cluster, compare, say });
+    const plan = await foundOrJoin({ ...command, settings }, { etcd, pki, cluster, compare, print });
     return { ...plan, record: { ...plan.record, kubeadm: { directory, settings: own, kept, etcdPeer, etcdUrls } } };
   });
   return explainErrors(planning, 'cannot begin the adoption in etcd').finally(kubeadm.removeCopies);
 }
 
-async function requireAdoptable(settings: Settings, say: Say): Promise<Compared> {
+async function requireAdoptable(settings: Settings, print: Print): Promise<Compared> {
   const other = (['init', 'join', 'restore', 'token', 'token-file'] as const).find((name) => settings.has(name));
   if (other !== undefined) throw new UsageError(`--adopt and --${other} exclude each other`);
   if (settings.get('secrets-encryption'))
@@ -74,8 +74,8 @@ async function requireAdoptable(settings: Settings, say: Say): Promise<Compared>
   assertNoBlocker(findings);
   assert(kubeadm.pki !== undefined, 'unreadable keys are a blocker');
   for (const path of [directory, join(directory, ACTIVE)]) checkDirectory('adopt', path);
-  for (const finding of findings.all) say(describeFinding(finding));
-  return { directory, kubeadm, pki: kubeadm.pki, findings, say };
+  for (const finding of findings.all) print(describeFinding(finding));
+  return { directory, kubeadm, pki: kubeadm.pki, findings, print };
 }
 
 /** A later master's comparison has the cluster's settings, so `keelson adopt --check` may not find the same. */
@@ -92,7 +92,7 @@ function assertNoBlocker(findings: Findings): void {
 }
 
 async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<MasterPlan> {
-  const { etcd, pki, cluster, compare, say } = adopter;
+  const { etcd, pki, cluster, compare, print } = adopter;
   const { apiUrl } = addressesOf(command.settings, givenAddress(command.settings) ?? '');
   const at = (adoption: Step, plan: MasterPlan): MasterPlan => ({ ...plan, record: { ...plan.record, adoption } });
   const { clock } = command.machine;
@@ -103,12 +103,12 @@ async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<Ma
     const urls = reports.map((report) => report.apiUrl).filter((url) => url !== apiUrl);
     if (step?.stage === 'following' && urls.length > 0) return at(step, await planJoining(command, adopter, urls));
     if (step?.stage === 'following' && step.founder !== apiUrl) {
-      if (awaited !== step.founder) say(`waiting for the first master, ${step.founder}`);
+      if (awaited !== step.founder) print(`waiting for the first master, ${step.founder}`);
       awaited = step.founder;
       continue;
     }
     // Any other step is left from an earlier adoption.
-    const { record } = await planMaster(command, say);
+    const { record } = await planMaster(command, print);
     const first = { stage: 'following', founder: apiUrl } as const;
     const authorities = completeAuthorities(pki);
     await compare({ record, cluster, authorities });
@@ -121,7 +121,7 @@ async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<Ma
 /** Tokens are stored in etcd, so access to etcd is all that a master needs to join. */
 async function planJoining(
   command: MasterCommand,
-  { etcd, pki, cluster, compare, say }: Adopter,
+  { etcd, pki, cluster, compare, print }: Adopter,
   urls: readonly string[],
 ): Promise<MasterPlan> {
   const token = await createToken(etcd, command.machine, {
@@ -129,12 +129,12 @@ async function planJoining(
     ttlMs: MASTER_LIMITS.joinMs,
   });
   const settings = command.settings.with({ join: urls, token: tokenText(token) });
-  const plan = await planMaster({ ...command, settings }, say).finally(() => deleteToken(etcd, token.id));
+  const plan = await planMaster({ ...command, settings }, print).finally(() => deleteToken(etcd, token.id));
   const differing = differingNames(cluster.values, plan.cluster?.values ?? {}).map((name) =>
     name === RELEASE_KEY ? RELEASE_FLAG : name,
   );
   if (differing.length > 0)
-    say(`the cluster's settings replace those in this master's manifests: ${differing.join(', ')}`);
+    print(`the cluster's settings replace those in this master's manifests: ${differing.join(', ')}`);
   assert(plan.authorities !== undefined, 'a master that joins gets the keys');
   await compare({ record: plan.record, cluster: plan.cluster ?? cluster, authorities: plan.authorities() });
   return plan;

@@ -12,13 +12,13 @@ export interface Preview extends Check {
 }
 
 /** Checks a kubeadm master, and compares it with the master that would found the cluster there. Errors: UsageError. */
-export async function previewAdoption(given: Settings, say: (line: string) => void): Promise<Preview> {
-  const preview = await checkAndCompare(given, say);
+export async function previewAdoption(given: Settings, print: (line: string) => void): Promise<Preview> {
+  const preview = await checkAndCompare(given, print);
   preview.findings.noteMisspelled();
   return preview;
 }
 
-async function checkAndCompare(given: Settings, say: (line: string) => void): Promise<Preview> {
+async function checkAndCompare(given: Settings, print: (line: string) => void): Promise<Preview> {
   const directory = given.get('adopt');
   const check = await checkAdoption(directory, given);
   const { kubeadm, findings } = check;
@@ -39,5 +39,5 @@ async function checkAndCompare(given: Settings, say: (line: string) => void): Pr
     record: { formatVersion: 1, state: 'founding', name, ...addresses, others: [], shared },
     authorities: completeAuthorities(pki),
   } as const;
-  return { ...check, compared: await compareServers(master, { directory, kubeadm, pki, findings, say }) };
+  return { ...check, compared: await compareServers(master, { directory, kubeadm, pki, findings, print }) };
 }

@@ -39,7 +39,7 @@ export async function finishAdoption(io: RolloutIo, takeover: Takeover): Promise
     await checkRollout(io, 'adoption');
     await assertAllAdopted(io.kv, takeover, reportsIn(await waitForMasters(io, ADOPTION.revisionIn(state.records))));
     await assertNoIdentity(io, takeover.storePrefix);
-    io.say('switching from etcd to the masters');
+    io.print('switching from etcd to the masters');
     await takeover.switchStores();
     state = await waitFor(storeRetries(io.clock), () => readCluster(io.kv));
   }
@@ -70,7 +70,7 @@ async function beginSteps(io: RolloutIo, step: Step, notice?: string): Promise<C
   let seen: number | undefined;
   const revision = await retryRollout(async () => {
     const state = await checkRollout(io, 'adoption');
-    if (seen === undefined && notice !== undefined) io.say(notice);
+    if (seen === undefined && notice !== undefined) io.print(notice);
     seen ??= ADOPTION.revisionIn(state.records);
     if (seen !== ADOPTION.revisionIn(state.records)) throw createRaceError();
     return storeTarget(io.kv, state, { kind: 'adoption', writes: [ADOPTION.put(step)] });
@@ -87,7 +87,7 @@ const nextStep = async (io: RolloutIo, step: Step, { records }: ClusterState): P
 /** Waits until all masters have taken the step of `revision`, which is undefined if another write came first. */
 const waitForMasters = (io: RolloutIo, revision: number | undefined): Promise<ClusterState> =>
   readClusterWhen(
-    { ...io, say: () => undefined },
+    { ...io, print: () => undefined },
     {
       findAwaited: (state) => {
         if (ADOPTION.revisionIn(state.records) === revision) return describeAwaited(state, 'adoption');
@@ -123,7 +123,7 @@ async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: reado
  * Lease stays for an hour, so only a renewal counts. Errors: ExitError, StoreError.
  */
 export async function assertNoIdentity(
-  { kv, clock, say }: Pick<RolloutIo, 'kv' | 'clock' | 'say'>,
+  { kv, clock, print }: Pick<RolloutIo, 'kv' | 'clock' | 'print'>,
   storePrefix: string,
 ): Promise<void> {
   const namespace = `${storePrefix}/leases/kube-system/`;
@@ -135,7 +135,7 @@ export async function assertNoIdentity(
   };
   const before = await readLeases();
   if (before.size === 0) return;
-  say(`checking for ${ADOPT_LIMITS.identityMs / 1000} s that no kube-apiserver runs`);
+  print(`checking for ${ADOPT_LIMITS.identityMs / 1000} s that no kube-apiserver runs`);
   const renewed = await waitFor(
     { clock, timeoutMs: ADOPT_LIMITS.identityMs, onTimeout: () => undefined },
     async () => [...(await readLeases())].find(([name, revision]) => before.get(name) !== revision)?.[0] ?? pending(),

@@ -30,7 +30,11 @@ import { servedMinorOf } from './release.ts';
 const execute = promisify(execFile);
 
 /** Checks that kubeadm's files still fit the cluster's keys and data. Errors: UsageError. */
-export function assertKubeadmFits(paths: MasterPaths, { directory }: KubeadmRecord, say: (line: string) => void): void {
+export function assertKubeadmFits(
+  paths: MasterPaths,
+  { directory }: KubeadmRecord,
+  print: (line: string) => void,
+): void {
   const findings = new Findings();
   const kubeadm = readKubeadm(directory, findings);
   const { pki } = kubeadm;
@@ -49,23 +53,23 @@ export function assertKubeadmFits(paths: MasterPaths, { directory }: KubeadmReco
   if (harm !== undefined)
     throw reject(`correct --${harm.name} in ${join(directory, ASIDE)} on each master, or ${harm.effect}`);
   const differing = differingNames(withoutRelease(cluster.values), values);
-  if (differing.length > 0) say(`these settings return to their values in the manifests: ${differing.join(', ')}`);
+  if (differing.length > 0) print(`these settings return to their values in the manifests: ${differing.join(', ')}`);
 }
 
 /** Returns how kubeadm's programs read the store, if their release is older than the cluster's. Errors: UsageError. */
 export function findOlderReader(
   paths: MasterPaths,
   { directory }: KubeadmRecord,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): OlderReader | undefined {
   const { apiServer, settings } = readKubeadm(directory, new Findings());
   const [minor, release] = [servedMinorOf(apiServer), releaseIn(readCopy(paths)?.settings?.values ?? {})];
   if (Number.isNaN(minor))
-    say(`${apiServer.image} names no release; workloads may roll out if it is older than ${release}`);
+    print(`${apiServer.image} names no release; workloads may roll out if it is older than ${release}`);
   if (!(minor < minorOf(release))) return undefined;
-  say(`the API returns from ${release} to 1.${minor}`);
+  print(`the API returns from ${release} to 1.${minor}`);
   const prefix = storePrefix(settings['etcd-prefix'] ?? '/registry');
-  return { minor, prefix, transformerOf: readTransformers(settings['encryption-provider-config'] ?? ''), say };
+  return { minor, prefix, transformerOf: readTransformers(settings['encryption-provider-config'] ?? ''), print };
 }
 
 /** Checks that etcdutl can be run. Errors: UsageError. */
@@ -93,13 +97,13 @@ interface RestoreOptions {
   readonly exported: Exported;
   /** Called once the new data is complete. */
   readonly beforeReplacing: () => Promise<void>;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** Replaces the data of this machine's stopped etcd, and keeps the old data. Errors: UsageError, ExitError. */
 export async function restoreEtcd(
   file: string,
-  { kubeadm, exported, beforeReplacing, say }: RestoreOptions,
+  { kubeadm, exported, beforeReplacing, print }: RestoreOptions,
 ): Promise<void> {
   const flags = readManifest(kubeadm.directory, 'etcd')?.flags;
   const [name, peerUrl, dataDir] = ['name', 'initial-advertise-peer-urls', 'data-dir'].map((flag) => flags?.get(flag));
@@ -136,5 +140,5 @@ export async function restoreEtcd(
   await nodeDisk.rename(join(scratch, 'member'), member);
   await nodeDisk.syncDirectory(dataDir);
   await rm(scratch, { recursive: true });
-  say(`restored etcd; its data from before the adoption is in ${old}`);
+  print(`restored etcd; its data from before the adoption is in ${old}`);
 }

@@ -7,10 +7,10 @@ import { nameArchive } from './naming.ts';
 /** Gives up the archives that a recovery could not check, and returns their URLs. Errors: UsageError, ExitError. */
 export async function forgetArchives(
   machine: MasterMachine,
-  { isDryRun, say }: { readonly isDryRun: boolean; readonly say: (line: string) => void },
+  { isDryRun, print }: { readonly isDryRun: boolean; readonly print: (line: string) => void },
 ): Promise<readonly string[]> {
   const forget = (): Promise<readonly string[]> =>
-    withRolloutIo(machine, { what: 'cannot give up the archive', say }, (io) =>
+    withRolloutIo(machine, { what: 'cannot give up the archive', print }, (io) =>
       retryRollout(async () => {
         const { settings: seen } = await awaitTurn(io, 'settings');
         const sealKey = io.sealKey();

@@ -22,7 +22,7 @@ export const PROOF_LIMITS = {
   leastMemoryBytes: 256 * MIB,
   /** The disk space that it leaves to the member. */
   freeDiskBytes: 256 * MIB,
-  lookMs: 100,
+  pollMs: 100,
   durationMs: 2 * 3_600_000,
   /** Its `nice` value, from which Linux also derives the priority on the disk. */
   niceness: 10,

@@ -50,7 +50,7 @@ export class GenerationGuard {
   #hasLeader = false;
   #ledMs: number;
   #peers: readonly Peer[];
-  /** The generations that the last look at the archive found; undefined if it failed. */
+  /** The generations that the last probe of the archive found; undefined if it failed. */
   #archivedIds: readonly string[] | undefined;
   #readAtMs = 0;
   /** Set while the archive does not name the generation that this master has begun. */
@@ -151,17 +151,17 @@ export class GenerationGuard {
       [...this.#threats.values()]
         .filter(({ beganMs }) => this.#judge(beganMs) === verdict)
         .map(({ generation }) => generation);
-    const [successors, rivals] = [withVerdict('stop'), this.#hasLeader ? withVerdict('continue') : []];
+    const [successors, claimants] = [withVerdict('stop'), this.#hasLeader ? withVerdict('continue') : []];
     if (successors.length > 0) {
       this.#isFenced = true;
       return this.#end(await fenceSelf(host, successors, this.#peers));
     }
-    for (const rival of rivals)
+    for (const claimant of claimants)
       host.logger.error(
         {},
-        `${describeGeneration(rival)} claims to replace this cluster, which was running and continues; see keelson status`,
+        `${describeGeneration(claimant)} claims to replace this cluster, which was running and continues; see keelson status`,
       );
-    await keep(host, { generation: merge(known, { ...known, outlived: rivals.map(({ id }) => id) }) });
+    await keep(host, { generation: merge(known, { ...known, outlived: claimants.map(({ id }) => id) }) });
   }
 
   #judge(beganMs: number | undefined): Succession {

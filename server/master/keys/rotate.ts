@@ -44,7 +44,7 @@ export interface RotateOptions extends RotationTarget {
   readonly isForced?: boolean;
   /** How long it waits without progress. */
   readonly timeoutMs: number;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 const WHAT = 'cannot rotate the CAs';
@@ -64,12 +64,12 @@ interface Run extends RotateOptions {
 }
 
 async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOptions): Promise<void> {
-  const { isFinal, say } = options;
+  const { isFinal, print } = options;
   let state = await readCluster(io.kv);
   const run: Run = { ...options, found: state.rotation };
   if (isFinal) assertCanFinish(run.found);
   if (options.keyType !== undefined && !createsKeys(state, run))
-    say('a rotation has begun already, and keeps the type of its keys');
+    print('a rotation has begun already, and keeps the type of its keys');
   // Asks the masters to publish the CAs again. The command of release 0.4.0 did that itself, unless it was interrupted.
   if (decideRequest(state, run) === undefined) {
     assertHasDriver(state);
@@ -81,9 +81,9 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
     return isDone(state.rotation, run) ? state : undefined;
   }, WHAT);
   if (isFinal) return reportFinished(end, run);
-  say('done: the masters sign with the new CAs and service-account key, and still trust the old ones');
-  say('A machine of keelson setup gets new credentials with: sudo keelson setup update --install=false');
-  say('When all users and nodes have new credentials, run: keelson certs rotate --ca --finish');
+  print('done: the masters sign with the new CAs and service-account key, and still trust the old ones');
+  print('A machine of keelson setup gets new credentials with: sudo keelson setup update --install=false');
+  print('When all users and nodes have new credentials, run: keelson certs rotate --ca --finish');
 }
 
 function assertCanFinish(rotation: RotationState): void {
@@ -130,7 +130,7 @@ async function storeRequest(machine: MasterMachine, io: RolloutIo, run: Run): Pr
   const tokens = request === 'resume' ? [] : await listTokens(io.kv);
   const writes = [putRotation(state, next), request === 'resume' ? UNPUBLISHED_CAS.put({}) : TOKENS.delete()];
   if ((await storeTarget(io.kv, state, { kind: 'keys', writes })) === undefined) return false;
-  io.say('the masters continue even if you interrupt the command');
+  io.print('the masters continue even if you interrupt the command');
   for (const action of [...tokens.map(({ id }) => tokenAction('master', id)), stageAction(next.stage)])
     await runAudited(machine, action, async () => undefined);
   return true;
@@ -189,12 +189,14 @@ function awaitRest(io: RolloutIo): Promise<ClusterState> {
   return readClusterWhen(io, { findAwaited, explain });
 }
 
-function reportFinished({ rotation, records, masters }: ClusterState, { say, found }: Run): void {
-  if (found.phase !== 'complete') say('deleted the join tokens of masters and nodes');
-  say('done: the masters trust only the new CAs and service-account key');
+function reportFinished({ rotation, records, masters }: ClusterState, { print, found }: Run): void {
+  if (found.phase !== 'complete') print('deleted the join tokens of masters and nodes');
+  print('done: the masters trust only the new CAs and service-account key');
   if (rotation.record?.envelopes === undefined)
-    say('warning: an older version began this rotation, so the old keys open the new ones in a snapshot; rotate again');
+    print(
+      'warning: an older version began this rotation, so the old keys open the new ones in a snapshot; rotate again',
+    );
   for (const [url, digest] of KEYS_IN_USE.allIn(records))
     if (rotation.record?.digests.includes(digest) && !masters.some(({ peerUrls }) => peerUrls.includes(url)))
-      say(`warning: the removed master ${url} received the new keys; erase its directory, or rotate again`);
+      print(`warning: the removed master ${url} received the new keys; erase its directory, or rotate again`);
 }

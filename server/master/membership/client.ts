@@ -34,7 +34,7 @@ export interface FoundCluster {
  */
 export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const { token } = target;
-  const { url, status, text, localAddress } = await askInTurn(target, (each) =>
+  const { url, status, text, localAddress } = await askAnyMaster(target, (each) =>
     target.host.send({ isInsecure: true }, { ...MASTER_REQUEST, url: each + GREETING_PATH }),
   );
   const greeting = status === 200 ? readGreeting(text) : undefined;
@@ -61,7 +61,7 @@ export async function requestGrant(
   { caPem, joiner }: { readonly caPem: string; readonly joiner: JoinRequest },
 ): Promise<JoinGrant> {
   const access: Access = { ...mastersTrust(caPem), token: tokenText(target.token) };
-  const { status, text } = await askInTurn(target, (url) =>
+  const { status, text } = await askAnyMaster(target, (url) =>
     target.host.send(access, { ...MASTER_REQUEST, url: url + JOIN_PATH, method: 'POST', body: joiner }),
   );
   if (status !== 200) throw createFailure(`cannot join: ${text}`, { action: REJECTIONS[status] });
@@ -104,7 +104,7 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Returns the first response of a master, and tries again while one is unreachable or busy. Errors: ExitError. */
-export async function askInTurn(
+export async function askAnyMaster(
   { host: { clock }, urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
   send: (url: string) => Promise<HttpResponse>,
 ): Promise<HttpResponse & { readonly url: string }> {

@@ -21,7 +21,7 @@ import { connectTo } from '../state/store-client.ts';
 interface RebuildOptions {
   /** The other masters, if they differ from those that this one last saw. */
   readonly endpoints?: readonly string[] | undefined;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /**
@@ -40,10 +40,10 @@ export function rebuildMaster(machine: MasterMachine, options: RebuildOptions): 
       const aside = `${machine.store}.damaged-${Math.floor(clock.wallMs())}`;
       await disk.rename(machine.store, aside);
       await disk.syncDirectory(machine.root);
-      options.say(`the old data is in ${aside}: delete it when you no longer need it`);
+      options.print(`the old data is in ${aside}: delete it when you no longer need it`);
     }
     const { name } = await writeRecord(machine, { ...record, state: 'joining', others }, record);
-    options.say(`start ${name} with its usual command line: it copies the data from the other masters`);
+    options.print(`start ${name} with its usual command line: it copies the data from the other masters`);
   });
 }
 
@@ -51,12 +51,12 @@ export function rebuildMaster(machine: MasterMachine, options: RebuildOptions): 
 async function leaveCluster(machine: MasterMachine, options: RebuildOptions): Promise<readonly string[]> {
   const record = requireRecord(machine);
   const { name, peerUrl } = record;
-  const { endpoints = record.others, say } = options;
+  const { endpoints = record.others, print } = options;
   if (endpoints.length === 0)
     throw createFailure(`${name} is the only master; restore a backup. Nothing was done`, { action: 'restore' });
   const connect = (...urls: readonly string[]): KvClient => connectTo(machine, urls);
   return using(connect(...endpoints), async (cluster) => {
-    const steps = { cluster, connect, clock: machine.clock, name, peerUrl, timeoutMs: MASTER_LIMITS.callMs, say };
+    const steps = { cluster, connect, clock: machine.clock, name, peerUrl, timeoutMs: MASTER_LIMITS.callMs, print };
     const { members } = await explainErrors(
       cluster.memberList({ linearizable: true }, CALL),
       'nothing was done, because the other masters are unreachable or have no quorum (see keelson cluster recover)',
@@ -77,7 +77,7 @@ async function leaveCluster(machine: MasterMachine, options: RebuildOptions): Pr
 /** Runs `keelson cluster remove` through a master. `credentials` replace its own. Errors: UsageError, ExitError. */
 export function removeMaster(
   machine: MasterMachine,
-  options: Pick<RemoveOptions, 'which' | 'isDryRun' | 'say'> & { readonly credentials?: Partial<KvClientOptions> },
+  options: Pick<RemoveOptions, 'which' | 'isDryRun' | 'print'> & { readonly credentials?: Partial<KvClientOptions> },
 ): Promise<void> {
   const access = { ...storeAccess(machine, requireRecord(machine)), ...options.credentials };
   const connect = (...endpoints: readonly string[]): KvClient => machine.connect({ ...access, endpoints });

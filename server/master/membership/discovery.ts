@@ -10,7 +10,8 @@ import type { PresharedToken } from './preshared-token.ts';
 export const DISCOVERY_PATH = '/keelson/v1/discovery';
 
 /** A machine that has no data and waits for the others. */
-export interface BlankMachine {
+export interface EmptyMachine {
+  /** The protocol's word for a machine without data. */
   readonly type: 'blank';
   /** Random for each process. */
   readonly instance: string;
@@ -19,7 +20,7 @@ export interface BlankMachine {
 }
 
 /** What a machine reports about itself. A master responds only while its cluster has a quorum. */
-export type MachineState = BlankMachine | { readonly type: 'master'; readonly caHash: string };
+export type MachineState = EmptyMachine | { readonly type: 'master'; readonly caHash: string };
 
 const CHALLENGE = /^Keelson ([0-9a-f]{8})\.([0-9a-f]{32})\.([0-9a-f]{64})$/;
 const MAC_CHARS = 64;

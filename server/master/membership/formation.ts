@@ -3,37 +3,37 @@ import { createFailure } from '../../../config/usage-error.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
-import type { BlankMachine, MachineState } from './discovery.ts';
+import type { EmptyMachine, MachineState } from './discovery.ts';
 
 /** The verified state of the machine at a URL, with this machine's address on the route to it; or why there is none. */
-export type Sighting =
+export type ObservedMachine =
   | (MachineState & { readonly localAddress: string })
   | { readonly type: 'unknown' | 'rejected'; readonly reason: string };
 
-/** The surroundings of a blank machine. */
+/** The environment of an empty machine. */
 export interface FormationIo {
   readonly clock: Clock;
   /** Asks the machine at a URL, which may be this one, within a deadline. Never fails. */
-  readonly exchange: (url: string) => Promise<Sighting>;
-  readonly say: (line: string) => void;
+  readonly exchange: (url: string) => Promise<ObservedMachine>;
+  readonly print: (line: string) => void;
 }
 
-/** How a blank machine starts, and the address at which the others reach it. */
+/** How an empty machine starts, and the address at which the others reach it. */
 export type Formation =
   | { readonly action: 'found'; readonly address: string }
   | { readonly action: 'join'; readonly address: string; readonly urls: readonly string[]; readonly caHash: string };
 
-type Round = readonly (Sighting & { readonly url: string })[];
+type Round = readonly (ObservedMachine & { readonly url: string })[];
 
 /**
- * Waits until a blank machine can join a listed master, or may found the cluster. Only the first of the list founds,
- * and only when every other one has proved that it is blank: an unreachable machine may have the cluster's data. The
+ * Waits until an empty machine can join a listed master, or may found the cluster. Only the first of the list founds,
+ * and only when every other one has proved that it is empty: an unreachable machine may have the cluster's data. The
  * caller stops reporting `self` before it acts on the result. Errors: ExitError.
  */
-export async function decideFormation(self: BlankMachine, { clock, exchange, say }: FormationIo): Promise<Formation> {
+export async function decideFormation(self: EmptyMachine, { clock, exchange, print }: FormationIo): Promise<Formation> {
   const startMs = clock.nowMs();
   let unrejectedMs = startMs;
-  let said = { awaited: '', atMs: startMs };
+  let printed = { awaited: '', atMs: startMs };
   for (let previous = ''; ; await sleep(clock, MASTER_LIMITS.discoveryMs)) {
     const round = await Promise.all(self.urls.map(async (url) => ({ ...(await exchange(url)), url })));
     const address = ownAddress(self, round);
@@ -41,7 +41,7 @@ export async function decideFormation(self: BlankMachine, { clock, exchange, say
     if (masters[0] !== undefined)
       return { action: 'join', address, urls: masters.map(({ url }) => url), caHash: masters[0].caHash };
     const awaited = awaitedIn(self, round);
-    // The same processes were blank in two rounds, so all were blank at one moment between them.
+    // The same processes were empty in two rounds, so all were empty at one moment between them.
     if (awaited === undefined && instancesIn(round).join() === previous) return { action: 'found', address };
     previous = instancesIn(round).join();
     if (awaited === undefined) continue;
@@ -52,14 +52,14 @@ export async function decideFormation(self: BlankMachine, { clock, exchange, say
       throw createFailure(`cannot join: gave up waiting for ${awaited}`, {
         action: nowMs > unrejectedMs ? 'rejoin' : undefined,
       });
-    if (awaited === said.awaited && nowMs - said.atMs < MASTER_LIMITS.reachMs) continue;
-    say(`waiting for ${awaited}`);
-    said = { awaited, atMs: nowMs };
+    if (awaited === printed.awaited && nowMs - printed.atMs < MASTER_LIMITS.reachMs) continue;
+    print(`waiting for ${awaited}`);
+    printed = { awaited, atMs: nowMs };
   }
 }
 
 /** Returns what keeps this machine from founding the cluster, if anything does. */
-function awaitedIn(self: BlankMachine, round: Round): string | undefined {
+function awaitedIn(self: EmptyMachine, round: Round): string | undefined {
   const instances = instancesIn(round);
   const obstacles = round.flatMap((each, i) => {
     if (each.type !== 'blank') return 'reason' in each ? `${each.url} (${each.reason})` : [];
@@ -78,7 +78,7 @@ const instancesIn = (round: Round): readonly string[] =>
   round.map((each) => (each.type === 'blank' ? each.instance : ''));
 
 /** Prefers the listed address. A machine's own name often resolves to a loopback address, which no other can use. */
-function ownAddress(self: BlankMachine, round: Round): string {
+function ownAddress(self: EmptyMachine, round: Round): string {
   const own = round.filter((each) => each.type === 'blank' && each.instance === self.instance);
   const addresses = [...own, ...round].flatMap((each) => ('localAddress' in each ? each.localAddress : []));
   return addresses.find((address) => !isLoopback(address)) ?? addresses[0] ?? '';

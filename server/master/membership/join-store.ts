@@ -33,7 +33,7 @@ export interface Joiner<M extends StartedMember = StartedMember>
   readonly record: (change: Partial<Pick<MasterRecord, 'state' | 'name'>>) => Promise<void>;
   /** Starts the member. With `initialCluster`, it first discards the member's data. */
   readonly start: (initialCluster?: string) => Promise<M>;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /**
@@ -83,8 +83,8 @@ function unlessRemoved(error: unknown): undefined {
 }
 
 function waitForLock(joiner: Joiner): Promise<JoinLock> {
-  const { cluster, clock, peerUrl, say } = joiner;
-  const onPending = ({ reason }: Pending): void => say(`waiting for ${reason}, which is joining or restarting`);
+  const { cluster, clock, peerUrl, print } = joiner;
+  const onPending = ({ reason }: Pending): void => print(`waiting for ${reason}, which is joining or restarting`);
   return waitFor({ clock, timeoutMs: MASTER_LIMITS.joinMs, onPending }, async (isLast) => {
     const lock = await retryStep(joiner, "cannot reach the masters' store", () =>
       tryJoinLock(cluster, { type: 'master', peerUrl }, clock),
@@ -113,7 +113,7 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   await joiner.record({ name });
   await assertVotersRespond(joiner, before);
   await retryStep(joiner, 'cannot join', async () => joiner.check?.(joiner.cluster));
-  joiner.say(`joining as ${name}`);
+  joiner.print(`joining as ${name}`);
   const { member, members } = await retryStep(joiner, 'cannot add this master', async () => {
     await lock.settle(); // An attempt whose response was lost may have added the learner.
     // An earlier master at this address has written these reports.
@@ -148,9 +148,9 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
  * A member has caught up when it has applied its own name, which follows every entry that was committed before it
  * started.
  */
-async function waitUntilCaughtUp({ cluster, clock, peerUrl, say }: Joiner, member: StartedMember): Promise<void> {
+async function waitUntilCaughtUp({ cluster, clock, peerUrl, print }: Joiner, member: StartedMember): Promise<void> {
   const advice = `the other masters must be able to reach ${peerUrl}`;
-  const stopHints = every(clock, MASTER_LIMITS.reachMs, () => say(`still catching up; ${advice}`));
+  const stopHints = every(clock, MASTER_LIMITS.reachMs, () => print(`still catching up; ${advice}`));
   const ended = member.ended.then(({ reason }) => reason);
   try {
     for (const untilMs = clock.nowMs() + MASTER_LIMITS.joinMs; clock.nowMs() < untilMs; ) {

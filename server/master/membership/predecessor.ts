@@ -25,19 +25,19 @@ export async function findPredecessor(
 interface Successor extends ClusterAccess {
   readonly peerUrl: string;
   readonly connect: (url: string) => KvClient;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 /** Removes the member with this hexadecimal id, unless it is gone, has moved or responds. Errors: ExitError. */
 export async function removePredecessor(successor: Successor, id: string): Promise<void> {
-  const { cluster, clock, peerUrl, say } = successor;
+  const { cluster, clock, peerUrl, print } = successor;
   const listing = waitFor(storeRetries(clock), () => cluster.memberList({ linearizable: true }, CALL));
   const { members } = await explainErrors(listing, 'cannot list the masters');
   const old = members.find(({ ID, peerURLs }) => ID.toString(16) === id && peerURLs.includes(peerUrl));
   if (old === undefined) return;
   if ((await leaderAsSeenBy(successor, old)) !== undefined)
     throw createFailure(`cannot join: the master ${formatMember(old)} is running, and has the address ${peerUrl}`);
-  say(`removing ${formatMember(old)}, the earlier master at this address`);
+  print(`removing ${formatMember(old)}, the earlier master at this address`);
   const removal = waitFor(storeRetries(clock), () => removeById(successor, old.ID));
   await explainErrors(removal, `cannot remove ${formatMember(old)}`);
 }

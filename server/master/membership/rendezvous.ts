@@ -1,8 +1,8 @@
 import type { Host } from '../../host/host.ts';
 import { MASTER_REQUEST } from '../state/limits.ts';
 import { NO_QUORUM, reasonOf } from './client.ts';
-import { answerChallenge, type BlankMachine, createChallenge, DISCOVERY_PATH, verifyAnswer } from './discovery.ts';
-import { decideFormation, type Formation, type Sighting } from './formation.ts';
+import { answerChallenge, createChallenge, DISCOVERY_PATH, type EmptyMachine, verifyAnswer } from './discovery.ts';
+import { decideFormation, type Formation, type ObservedMachine } from './formation.ts';
 import type { PresharedToken } from './preshared-token.ts';
 
 export interface RendezvousOptions {
@@ -10,24 +10,24 @@ export interface RendezvousOptions {
   readonly token: PresharedToken;
   /** Where the API server will listen. Without a host, on all addresses of both families. */
   readonly listen: { readonly host: string | undefined; readonly port: number };
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
-/** Runs `decideFormation` over HTTPS, and meanwhile reports this machine as blank. Errors: ExitError. */
+/** Runs `decideFormation` over HTTPS, and meanwhile reports this machine as empty. Errors: ExitError. */
 export async function meetMasters(urls: readonly string[], options: RendezvousOptions): Promise<Formation> {
-  const { host, token, listen, say } = options;
-  const self: BlankMachine = { type: 'blank', instance: host.random.hex(16), urls };
+  const { host, token, listen, print } = options;
+  const self: EmptyMachine = { type: 'blank', instance: host.random.hex(16), urls };
   const close = await host.serve(listen, (path, challenge) => {
     const text = answerChallenge(challenge, token.proofKey, self);
     return path === DISCOVERY_PATH ? { status: text === undefined ? 409 : 200, text: text ?? '' } : undefined;
   });
-  return decideFormation(self, { clock: host.clock, exchange: (url) => askMachine(url, token, host), say }).finally(
+  return decideFormation(self, { clock: host.clock, exchange: (url) => askMachine(url, token, host), print }).finally(
     close,
   );
 }
 
 /** Asks the machine at a URL for its state. Nothing secret is sent, so the connection needs no verification. */
-export async function askMachine(url: string, token: PresharedToken, host: Host): Promise<Sighting> {
+export async function askMachine(url: string, token: PresharedToken, host: Host): Promise<ObservedMachine> {
   const challenge = createChallenge(token, host.random.hex(16));
   try {
     const access = { isInsecure: true, headers: { authorization: challenge } };
@@ -40,7 +40,7 @@ export async function askMachine(url: string, token: PresharedToken, host: Host)
   }
 }
 
-const FAILURES: Readonly<Record<number, Sighting>> = {
+const FAILURES: Readonly<Record<number, ObservedMachine>> = {
   401: {
     type: 'rejected',
     reason:

@@ -26,7 +26,7 @@ import { planForDirectory } from './prepare.ts';
  */
 export async function beginAtStart(
   master: StoppedMaster,
-  { given, say }: { readonly given: Settings; readonly say: (line: string) => void },
+  { given, print }: { readonly given: Settings; readonly print: (line: string) => void },
 ): Promise<Lineage | undefined> {
   const { machine, record } = master;
   const { state, kubeadm, lineage } = record;
@@ -56,7 +56,7 @@ export async function beginAtStart(
     const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
     const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;
     if (obstacle !== undefined) throw new UsageError(obstacle.message, { cause: obstacle });
-    for (const line of describePlan(summarizePlan(plan))) say(line);
+    for (const line of describePlan(summarizePlan(plan))) print(line);
     return applyPlan(plan, { ...master, member });
   });
 }

@@ -136,8 +136,8 @@ async function applyTrust(
   if (step === undefined) return true;
   if (!backup.isLeader) return false;
   logger.warn({}, "the archive has replaced this cluster's CAs; rotating to the new ones");
-  const say = (line: string): void => logger.info({}, line);
-  await rotateAuthorities(machine, { ...step, timeoutMs: MASTER_LIMITS.joinMs, say });
+  const print = (line: string): void => logger.info({}, line);
+  await rotateAuthorities(machine, { ...step, timeoutMs: MASTER_LIMITS.joinMs, print });
   return false;
 }
 

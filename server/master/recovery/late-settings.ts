@@ -81,7 +81,7 @@ export class LateSettings {
       else faults.push(fault);
     }
     if (next === current) throw createFailure(faults.join('; '));
-    const io = rolloutIoOf(machine, this.#kv, { say: () => undefined, timeoutMs: RECOVERY_LIMITS.contactMs });
+    const io = rolloutIoOf(machine, this.#kv, { print: () => undefined, timeoutMs: RECOVERY_LIMITS.contactMs });
     const state = await checkRollout(io, 'settings');
     if (state.settings.revision !== seen.revision) return;
     const change = { ...next, version: Math.max(nextVersion(seen), from.version + 1) };

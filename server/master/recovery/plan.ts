@@ -4,13 +4,13 @@ import { PROOF } from '../backup/records.ts';
 import { storePrefixOf } from '../settings/stored-secrets.ts';
 import {
   beginGeneration,
+  conflictsWith,
   FIRST,
   type Generation,
   isGeneration,
   type Lineage,
   reconcile,
   resumeGeneration,
-  rivals,
   supersedes,
 } from '../state/generation/generation.ts';
 import { GENERATION } from '../state/generation/records.ts';
@@ -63,7 +63,7 @@ export interface PlanInputs {
 /** How a generation begins. It contains secrets. */
 export interface GenerationPlan extends PlanInputs {
   readonly generation: Generation & { readonly firstRevision: number };
-  /** The generations that had replaced the point's, even if it has continued beside them; for a resume, all rivals. */
+  /** The generations that had replaced the point's, even if it has continued beside them; for a resume, all that conflict. */
   readonly successors: readonly Generation[];
   readonly keys: FoundKeys;
   /** The shared files that do not belong to the point. */
@@ -145,7 +145,7 @@ function nextGeneration(
   );
   const timelines = evidence.histories.filter(({ timeline }) => timeline !== undefined);
   const parent = timelines.findLast(({ fromRevision }) => fromRevision <= point.revision) ?? timelines[0];
-  const isReplaced = source.kind === 'resume' ? rivals : supersedes;
+  const isReplaced = source.kind === 'resume' ? conflictsWith : supersedes;
   const generation = {
     ...(source.kind === 'resume'
       ? resumeGeneration(own, known, io.nowMs)

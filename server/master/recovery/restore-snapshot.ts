@@ -33,12 +33,12 @@ export async function restoreMasterSnapshot(file: string, settings: MasterRestor
   const machine = machineAt(host, settings.dataDir);
   if (settings.initialCluster.length > 1) throw new UsageError('--pki restores one master; the others join it');
   const saved = await readSaved({ ...machine, pki: settings.pki });
-  await assertBlank(machine, host.disk);
+  await assertEmpty(machine, host.disk);
   const isNew = !(await host.disk.exists(machine.root));
   await host.disk.makeDirectory(machine.root);
   const lock = await host.disk.lock(machine.root);
   try {
-    await assertBlank(machine, host.disk);
+    await assertEmpty(machine, host.disk);
     return await fill(machine, { file, settings, saved });
   } finally {
     await lock.release();
@@ -71,7 +71,7 @@ async function readSaved(folder: MasterMachine): Promise<Saved> {
   return { keys, prefix: (copy?.shared['etcd-prefix'] ?? '/registry').replace(/\/+$/, ''), files };
 }
 
-async function assertBlank(machine: MasterMachine, disk: Disk): Promise<void> {
+async function assertEmpty(machine: MasterMachine, disk: Disk): Promise<void> {
   if (!(await disk.exists(machine.root))) return;
   const marker = await disk.readFile(restoringFileOf(machine)).catch(() => undefined);
   if (marker?.length === 0) return;

@@ -75,7 +75,7 @@ export const recordIssued = (machine: MasterMachine, certificatePem: string): Pr
   );
 
 /** Runs `keelson certs revoke`, and returns when all masters enforce it. Errors: UsageError, ExitError. */
-export async function revoke(machine: MasterMachine, target: Target, say: (line: string) => void): Promise<void> {
+export async function revoke(machine: MasterMachine, target: Target, print: (line: string) => void): Promise<void> {
   const { clock, files } = machine;
   const known = await onStore(machine, WHAT, (kv) => readClients(kv, clock.wallMs()));
   const context = { cas: readAuthorities(machine)['ca.crt'], known, files, nowMs: clock.wallMs() };
@@ -91,7 +91,7 @@ export async function revoke(machine: MasterMachine, target: Target, say: (line:
       : { serial: certificates[0]?.serial ?? '' }),
   };
   const revision = await runAudited(machine, { verb: 'post', path: 'certificates/revoke', details }, () =>
-    withRolloutIo(machine, { what: WHAT, say }, async (io) => {
+    withRolloutIo(machine, { what: WHAT, print }, async (io) => {
       await assertMastersKeepAccess(io, revocations);
       await recordCertificates(
         io.kv,
@@ -100,15 +100,19 @@ export async function revoke(machine: MasterMachine, target: Target, say: (line:
       return addRevocations(io, revocations);
     }),
   );
-  for (const { serial, user } of certificates) say(`revoked ${serial} of ${JSON.stringify(user)}`);
+  for (const { serial, user } of certificates) print(`revoked ${serial} of ${JSON.stringify(user)}`);
   for (const { user, untilMs } of ofUsers)
-    say(`revoked all certificates that ${JSON.stringify(user)} was issued until ${new Date(untilMs).toISOString()}`);
-  for (const line of describeSpared(known, revocations)) say(line);
-  await withRolloutIo(machine, { what: UNCONFIRMED, say: () => undefined, timeoutMs: LIMITS.confirmMs }, untilEnforced);
-  say('All masters enforce this.');
+    print(`revoked all certificates that ${JSON.stringify(user)} was issued until ${new Date(untilMs).toISOString()}`);
+  for (const line of describeSpared(known, revocations)) print(line);
+  await withRolloutIo(
+    machine,
+    { what: UNCONFIRMED, print: () => undefined, timeoutMs: LIMITS.confirmMs },
+    untilEnforced,
+  );
+  print('All masters enforce this.');
   if (readIntactCopy(machine)?.settings?.values['backup-url'] === undefined) return;
-  say(`checking the archive for ${LIMITS.archiveMs / 1000} s`);
-  say(await awaitArchived(machine, revision));
+  print(`checking the archive for ${LIMITS.archiveMs / 1000} s`);
+  print(await awaitArchived(machine, revision));
 }
 
 /** Returns a warning for each user who is revoked until a time, but has newer certificates. */

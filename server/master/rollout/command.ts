@@ -21,12 +21,12 @@ export interface RolloutIo {
   sealKey(): string;
   /** Reports whether the member at these client URLs responds. */
   responds(urls: readonly string[]): Promise<boolean>;
-  say(line: string): void;
+  print(line: string): void;
   /** How long it waits without progress. */
   readonly timeoutMs?: number;
 }
 
-type Output = Pick<RolloutIo, 'say' | 'timeoutMs'>;
+type Output = Pick<RolloutIo, 'print' | 'timeoutMs'>;
 
 /** Runs a command through a master. Errors: UsageError; ExitError, which begins with `what` if the store has failed. */
 export const withRolloutIo = <T>(
@@ -54,7 +54,7 @@ export async function checkRollout(io: RolloutIo, kind: RolloutKind): Promise<Cl
   if (findObstacle === undefined) return state;
   await assertAllRespond(io, state);
   return readClusterWhen(
-    { ...io, say: () => undefined, timeoutMs: ROLLOUT_LIMITS.checkMs },
+    { ...io, print: () => undefined, timeoutMs: ROLLOUT_LIMITS.checkMs },
     {
       findAwaited: ({ masters }) => {
         const sealKey = io.sealKey();
@@ -138,7 +138,7 @@ export function readClusterWhen(io: RolloutIo, { findAwaited, explain }: Cluster
     // Only a new line counts as progress, so a master that keeps restarting does not extend the wait.
     isProgress: ({ reason }) => !shown.has(reason),
     onPending: ({ reason }) => {
-      if (!shown.has(reason)) io.say(reason);
+      if (!shown.has(reason)) io.print(reason);
       shown.add(reason);
     },
     onTimeout: ({ reason }) => {

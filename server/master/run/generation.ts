@@ -49,17 +49,17 @@ export async function startGuarded(
   const superseded = guard.superseded.then(({ code, message, action }): Ending => ({ code, reason: message, action }));
   return {
     member: { ...member, ended: Promise.race([member.ended, superseded]) },
-    reconcilers: [...guard.reconcilers, secessionReconciler(master, member)],
+    reconcilers: [...guard.reconcilers, splitOffReconciler(master, member)],
     untilAnnounced: () => guard.untilAnnounced(),
   };
 }
 
-function secessionReconciler(master: Master, member: OpenMember): Reconciler {
+function splitOffReconciler(master: Master, member: OpenMember): Reconciler {
   const reconcile = (): Promise<void> => {
-    const urls = member.secededUrls();
+    const urls = member.splitOffUrls();
     return updateRecord(master, { seceded: urls.length > 0 ? urls : undefined });
   };
-  return { name: 'seceded-peers', inputs: { local: () => member.secededUrls() }, reconcile };
+  return { name: 'seceded-peers', inputs: { local: () => member.splitOffUrls() }, reconcile };
 }
 
 function hostOf(master: Master, ownTimeline: () => ArchiveAccess['own']): GenerationHost {

@@ -38,8 +38,8 @@ export async function openDirectory(
   await assertNotForeign(machine, machine.disk, { isJoining: command.settings.has('join') });
   machine.checkDirectory('data-dir', machine.root);
   const known = readRecord(machine);
-  const say = (line: string): void => loggerOf({}).info({}, line);
-  const plan = await planStart(command, known, { say, runtime });
+  const print = (line: string): void => loggerOf({}).info({}, line);
+  const plan = await planStart(command, known, { print, runtime });
   const settings = withKubeadmSettings(command.settings, plan.record.kubeadm);
   const logger = loggerOf({ server: plan.record.address });
   await components.start(
@@ -52,7 +52,7 @@ export async function openDirectory(
   if (plan.authorities !== undefined) await placeAuthorities(machine, plan.authorities);
   await repairKeys(machine, logger);
   const lineage = await components.start(
-    () => beginAtStart({ machine, record: plan.record }, { given: settings, say: machine.print }),
+    () => beginAtStart({ machine, record: plan.record }, { given: settings, print: machine.print }),
     () => undefined,
   );
   const copy = plan.cluster ?? readStartCopy(machine, plan.record)?.settings ?? initialSettings(plan.record.shared);
@@ -73,13 +73,13 @@ export async function openDirectory(
 async function planStart(
   command: MasterCommand,
   known: MasterRecord | undefined,
-  { say, runtime }: Pick<Opening, 'runtime'> & { say(line: string): void },
+  { print, runtime }: Pick<Opening, 'runtime'> & { print(line: string): void },
 ): Promise<MasterPlan> {
   const { settings, machine } = command;
   assertNotRetired(machine);
   if (known === undefined && settings.has('adopt'))
-    return (await import('../adopt/plan.ts')).planAdoption(command, say);
+    return (await import('../adopt/plan.ts')).planAdoption(command, print);
   if (settings.has('restore') || settings.has('restore-timeline'))
-    await runtime.restoreMaster(command, () => planMaster(command, say));
-  return planMaster({ ...command, settings: withKubeadmSettings(settings, known?.kubeadm) }, say);
+    await runtime.restoreMaster(command, () => planMaster(command, print));
+  return planMaster({ ...command, settings: withKubeadmSettings(settings, known?.kubeadm) }, print);
 }

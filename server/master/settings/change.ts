@@ -79,7 +79,7 @@ async function tryChange(
   for (const name of names) checkOverrides(io, { state, current }, { name, value: next.values[name] });
   if (SECRETS_ENCRYPTION in changes) await assertCanRewrite(io);
   if (!options.isDryRun) return propose(io, { state, current }, { next });
-  io.say(`would apply ${names.join(', ')} on ${state.masters.map(({ name }) => name).join(', ')}`);
+  io.print(`would apply ${names.join(', ')} on ${state.masters.map(({ name }) => name).join(', ')}`);
   return current;
 }
 
@@ -148,7 +148,7 @@ export function checkOverrides(
   );
   const keeping = differing.filter(({ report }) => report?.sources[name] !== REMOVED);
   for (const master of differing.filter((each) => !keeping.includes(each)))
-    io.say(`warning: ${master.name} uses the default of ${name} until you restart it`);
+    io.print(`warning: ${master.name} uses the default of ${name} until you restart it`);
   if (keeping.length === 0) return;
   const places = keeping.map((master) => `${master.name} (${master.report?.sources[name]})`).join(', ');
   // A setting that only flags have given would return to its default meanwhile.
@@ -157,7 +157,7 @@ export function checkOverrides(
   const problem = `${name} is also set on ${places}, which takes precedence; ${first}remove it there and restart`;
   if (guardsData(name) || keeping.length === masters.length)
     throw new UsageError(`${problem}, then repeat this command`);
-  io.say(`warning: ${problem}`);
+  io.print(`warning: ${problem}`);
 }
 
 /**
@@ -171,7 +171,7 @@ export async function propose(
 ): Promise<ClusterSettings | undefined> {
   const change = { ...next, version: nextVersion(state.settings) };
   if (!(await storeVersions(io.kv, state, { current, change, sealKey: io.sealKey() }))) return undefined;
-  io.say(notice);
+  io.print(notice);
   const revertedIn = ({ settings: { record } }: ClusterState): string | undefined =>
     (record?.reverted?.version ?? 0) >= change.version ? record?.reverted?.reason : undefined;
   const end = await waitUntil(

@@ -14,7 +14,7 @@ import { captureValue, isShareable, trySettings } from './convert.ts';
 import { checkNewKeys } from './encryption/safety.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 
-type Say = RolloutIo['say'];
+type Print = RolloutIo['print'];
 
 /** Returns the name of one of the cluster's settings. Errors: UsageError. */
 export function requireClusterName(text: string): SettingName {
@@ -31,7 +31,7 @@ export function requireClusterName(text: string): SettingName {
 export async function setSettings(
   machine: MasterMachine,
   texts: ReadonlyMap<SettingName, string | undefined>,
-  options: Omit<ChangeOptions, 'validate' | 'checkKeys'> & { readonly say: Say },
+  options: Omit<ChangeOptions, 'validate' | 'checkKeys'> & { readonly print: Print },
 ): Promise<void> {
   if (texts.has(RELEASE_FLAG))
     throw new UsageError(`${RELEASE_FLAG} needs checks of the nodes and objects; run keelson upgrade --to RELEASE`);
@@ -41,7 +41,7 @@ export async function setSettings(
   ).on(machine.files);
   encryptionSettings(given.without(['encryption-provider-config-automatic-reload']));
   if (given.get('controllers').every((name) => name.startsWith('-')))
-    options.say(
+    options.print(
       `warning: this stops all controllers; to keep the others, begin with ${Settings.of('master').textOf('controllers')}`,
     );
   const changes = Object.fromEntries([...texts.keys()].map((name) => [name, captureValue(given, name)]));
@@ -53,7 +53,7 @@ export async function setSettings(
   const validate = (settings: ClusterSettings): Promise<void> =>
     trySettings(settings, { machine, given, read: () => undefined });
   const change = (): Promise<void> =>
-    withChangeIo(machine, options.say, (io) =>
+    withChangeIo(machine, options.print, (io) =>
       changeSettings(io, changes, {
         ...options,
         validate,
@@ -65,9 +65,12 @@ export async function setSettings(
 }
 
 /** Replaces the key of the Secrets, and returns its name. Errors: UsageError, ExitError. */
-export const rotateSecrets = (machine: MasterMachine, say: Say): Promise<string> =>
-  runAudited(machine, { verb: 'post', path: 'secrets/rotate' }, () => withChangeIo(machine, say, rotateSecretKey));
+export const rotateSecrets = (machine: MasterMachine, print: Print): Promise<string> =>
+  runAudited(machine, { verb: 'post', path: 'secrets/rotate' }, () => withChangeIo(machine, print, rotateSecretKey));
 
 /** Runs a change through a master. Errors: UsageError, ExitError. */
-export const withChangeIo = <T>(machine: MasterMachine, say: Say, work: (io: RolloutIo) => Promise<T>): Promise<T> =>
-  withRolloutIo(machine, { what: "cannot change the cluster's settings", say }, work);
+export const withChangeIo = <T>(
+  machine: MasterMachine,
+  print: Print,
+  work: (io: RolloutIo) => Promise<T>,
+): Promise<T> => withRolloutIo(machine, { what: "cannot change the cluster's settings", print }, work);

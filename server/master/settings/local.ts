@@ -62,7 +62,7 @@ export class LocalSettings {
 
   /** Returns all settings of the master under a version of the cluster's. Errors: UsageError. */
   resolve(cluster: ClusterSettings): Promise<Settings> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const settings = await this.#writeFiles(cluster);
       // A joining master must fail before it votes, because the quorum then counts on it.
       const log = settings.get('audit-log-path');
@@ -81,7 +81,7 @@ export class LocalSettings {
 
   /** Writes the files of the settings again where they have changed on disk. Errors: UsageError; DiskError. */
   repairFiles(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#resolved !== undefined) await this.#writeFiles(this.#resolved);
     });
   }
@@ -131,7 +131,7 @@ export class LocalSettings {
   }
 
   /** A repair that overlapped with a change would put the files of the earlier version back. */
-  #inTurn<T>(write: () => Promise<T>): Promise<T> {
+  #serially<T>(write: () => Promise<T>): Promise<T> {
     const result = this.#lastWrite.then(write);
     this.#lastWrite = result.catch(() => undefined);
     return result;

@@ -34,7 +34,7 @@ import { MASTER_LIMITS } from '../state/limits.ts';
 import { inRecordOrder, type Master, type RunningMaster } from '../state/master.ts';
 import { COPY_FILE, REPLACE_COPY, readIntactCopy } from '../state/settings/copy.ts';
 
-/** Checks that a directory without a record is blank or completely restored. Errors: UsageError; ExitError. */
+/** Checks that a directory without a record is empty or completely restored. Errors: UsageError; ExitError. */
 export function assertNotPartial(machine: MasterMachine): void {
   if (machine.files.exists(restoringFileOf(machine)))
     throw new UsageError(

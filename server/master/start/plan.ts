@@ -59,7 +59,7 @@ const RANGES = 'service-cluster-ip-range';
  * Decides how the master starts, without writing anything. A new master that joins obtains the cluster's credentials
  * here. Errors: UsageError; ExitError if the cluster is unreachable or rejects the master.
  */
-export async function planMaster(command: MasterCommand, say: (line: string) => void): Promise<MasterPlan> {
+export async function planMaster(command: MasterCommand, print: (line: string) => void): Promise<MasterPlan> {
   const { settings, machine: host } = command;
   const name = settings.given('name');
   if (name !== undefined && !/^[\w.:-]{1,253}$/.test(name))
@@ -69,7 +69,9 @@ export async function planMaster(command: MasterCommand, say: (line: string) => 
   if (known === undefined) assertNotPartial(command.machine);
   if (known === undefined && !settings.has('restore')) assertNotRestoring(host, { isInit: settings.get('init') });
   const input = settings.check(() => readJoinInput(settings, { host, hasStarted: known !== undefined }));
-  const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
+  const plan = known
+    ? { record: await planRestart(command, known, input) }
+    : await planFirstStart(command, input, print);
   return { ...plan, preshared: input.preshared };
 }
 
@@ -84,7 +86,7 @@ export function namesOf(settings: Settings, { address, peerUrl }: Addresses): re
 async function planFirstStart(
   command: MasterCommand,
   input: JoinInput,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<MasterPlan> {
   const { settings, machine } = command;
   const { urls, token, preshared } = input;
@@ -95,7 +97,7 @@ async function planFirstStart(
     throw new UsageError(
       `--data-dir: ${machine.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`,
     );
-  const onWaiting = (awaited: string): void => say(`waiting for ${awaited}`);
+  const onWaiting = (awaited: string): void => print(`waiting for ${awaited}`);
   if (token !== undefined) return planJoining(command, { host: machine, urls, token, onWaiting }, given);
   if (preshared === undefined) throw new UsageError('--join needs --token, --token-file or KEELSON_TOKEN');
   // A wrong setting or a port in use must fail before the wait.
@@ -105,7 +107,7 @@ async function planFirstStart(
     host: machine,
     token: preshared,
     listen: { host, port: settings.get('secure-port') },
-    say,
+    print,
   });
   const address = given ?? found.address;
   if (found.action === 'found') return planFounding(command, address);

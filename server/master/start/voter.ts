@@ -65,7 +65,7 @@ export async function startVoter(
     clock: machine.clock,
     connect: (url: string) => connectTo(machine, [url]),
     peerUrl: record.peerUrl,
-    say: (line: string) => logger.info({}, line),
+    print: (line: string) => logger.info({}, line),
   };
   try {
     if (record.predecessor !== undefined) await removePredecessor(joiner, record.predecessor);

@@ -15,11 +15,11 @@ export const MASTER_LIMITS = {
   responseBytes: 16 * 1024 * 1024,
   /** How long a joining master waits for other joins, and how long it may take to catch up. */
   joinMs: 10 * 60_000,
-  /** How often a blank machine asks the others for their state. */
+  /** How often an empty machine asks the others for their state. */
   discoveryMs: 500,
   /** How long a master tries to read the token for such a request. It is less than `callMs`, so the cause arrives. */
   discoveryReadMs: 3_000,
-  /** How long a blank machine waits for the others. */
+  /** How long an empty machine waits for the others. */
   formationMs: 24 * 3_600_000,
   /** How long a moving master waits for a copy of itself to respond at its old address. */
   oldAddressMs: 3_000,

@@ -10,7 +10,7 @@ export const hasConflict = ({ otherGenerations = [] }: Pick<Observation, 'otherG
 
 /** Returns one problem for each other generation. */
 export function diagnoseConflict({ generation = 1, otherGenerations = [], members }: Observation): readonly Problem[] {
-  const seceded = members.filter(({ hasSeceded }) => hasSeceded).map(nameOf);
+  const splitOff = members.filter(({ hasSeceded }) => hasSeceded).map(nameOf);
   return otherGenerations.map(({ url, timeline, ...other }) => {
     const claim = url === undefined ? 'claims to replace it' : `accepts writes too, at ${url}`;
     const resume = 'if it has served clients or revoked credentials, also resume the masters of this one';
@@ -18,7 +18,7 @@ export function diagnoseConflict({ generation = 1, otherGenerations = [], member
     const steps = [
       ...(other.number < generation ? [] : [resume]),
       ...(timeline === undefined ? [] : [remove]),
-      ...(seceded.length === 0 ? [] : [`replace ${seceded.join(', ')} like a lost master`]),
+      ...(splitOff.length === 0 ? [] : [`replace ${splitOff.join(', ')} like a lost master`]),
     ];
     const ifReal = steps.length === 0 ? '' : ` If you abandon the other: ${steps.join('; ')}.`;
     return problemOf(

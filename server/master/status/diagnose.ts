@@ -93,7 +93,7 @@ function remedyForDown(member: MemberStatus, cluster: Observation): Remedy {
   };
 }
 
-const remedyForSeceded = (name: string, { leader, generation }: Observation): Remedy =>
+const remedyForSplitOff = (name: string, { leader, generation }: Observation): Remedy =>
   leader === null
     ? { remedy: 'decide which one is the real cluster, and stop all members of the other (docs/backup/generations.md)' }
     : {
@@ -138,7 +138,7 @@ function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<P
     yield problemOf(
       'member-down',
       `${name} was recovered or forced, and runs as another cluster`,
-      remedyForSeceded(name, cluster),
+      remedyForSplitOff(name, cluster),
     );
   else if (member.isFrozen) yield problemOf('member-frozen', `${name} accepts connections, but does not respond`);
   else if (role === 'down')

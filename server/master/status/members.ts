@@ -6,7 +6,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
 import type { Host } from '../../host/host.ts';
 import { using } from '../../host/wait.ts';
-import { hasSeceded } from '../../membership/secession.ts';
+import { hasSplitOff } from '../../membership/split-off.ts';
 import { CallError } from '../../process/connection.ts';
 import type { MemberStatus } from './observation.ts';
 import { scrapeMember } from './scrape.ts';
@@ -70,7 +70,7 @@ export async function probeMember(
     try {
       const status = await callAt(target, url, (kv) => kv.status({ timeoutMs }));
       if (status.header?.memberId === ID)
-        return (await callAt(target, url, (kv) => hasSeceded(kv, { status, listed, timeoutMs })))
+        return (await callAt(target, url, (kv) => hasSplitOff(kv, { status, listed, timeoutMs })))
           ? { ...down, error: 'it runs as another cluster', hasSeceded: true }
           : { ...down, ...(await measure(target, url, status)) };
       error ||= `another member answers at ${url}`;

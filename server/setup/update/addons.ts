@@ -17,7 +17,7 @@ import { isCritical } from '../../nodes/pod-state.ts';
 import { MASTER } from '../join-commands.ts';
 import { CONTROL_PLANE } from '../kubelet.ts';
 import { SETUP_LIMITS } from '../limits.ts';
-import type { Say, Situation } from '../model.ts';
+import type { Print, SetupState } from '../model.ts';
 import { connect, connectAsKubelet } from '../node-api.ts';
 import { NODE } from '../places.ts';
 import { succeeds } from '../program.ts';
@@ -33,7 +33,7 @@ const WORKLOADS = [
 ];
 
 /** Gives a default kube-proxy the newest known patch, if this master can pull it: the nodes may have no registry. */
-export async function updateKubeProxy(release: Release, say: Say): Promise<void> {
+export async function updateKubeProxy(release: Release, print: Print): Promise<void> {
   const api = connect(adminAccess(MASTER));
   const found = await api.read<DaemonSet>(KUBE_PROXY);
   const isChosen = textIn(readCopy(MASTER)?.settings?.values ?? {}, 'kube-proxy-image') !== '';
@@ -44,8 +44,9 @@ export async function updateKubeProxy(release: Release, say: Say): Promise<void>
   const [from, to] = [old, image].map(versionIn);
   if (!isDefault || !from || !to || !isOlder(from, to)) return;
   const pull = ['ctr', '--namespace=k8s.io', 'image', 'pull', `--hosts-dir=${NODE.registries}`, image];
-  if (!(await succeeds(...pull))) return say(`  kube-proxy keeps its image, because this machine cannot pull ${image}`);
-  say(`  changing kube-proxy to ${image}, one node at a time`);
+  if (!(await succeeds(...pull)))
+    return print(`  kube-proxy keeps its image, because this machine cannot pull ${image}`);
+  print(`  changing kube-proxy to ${image}, one node at a time`);
   await api.call('PATCH', KUBE_PROXY, {
     spec: { template: { spec: { containers: [{ name: 'kube-proxy', image }] } } },
   });
@@ -62,9 +63,9 @@ export async function restartForCa(caPem: string): Promise<void> {
  * Replaces the Pods of kube-proxy and the network plugin, which read their node's address only at their start. A master
  * does so on all masters, because the first ones to move have no API.
  */
-export async function restartForAddress({ request: { name, role }, cluster }: Situation, say: Say): Promise<void> {
+export async function restartForAddress({ request: { name, role }, cluster }: SetupState, print: Print): Promise<void> {
   const api = role === 'master' ? connect(adminAccess(MASTER)) : connectAsKubelet();
-  await waitFor(printedWait(say, SETUP_LIMITS.nameMs, 'see journalctl -u kubelet'), async () => {
+  await waitFor(printedWait(print, SETUP_LIMITS.nameMs, 'see journalctl -u kubelet'), async () => {
     const { addresses = [] } = (await api.read<Node>(`/api/v1/nodes/${name}`))?.status ?? {};
     return addresses.some(({ address }) => address === cluster.address) ? undefined : pending("the node's new address");
   });
@@ -74,6 +75,6 @@ export async function restartForAddress({ request: { name, role }, cluster }: Si
     for (const pod of await readPodsOn(api.read, node)) {
       if (!isCritical(pod) || pod.spec.hostNetwork !== true || ownerKindOf(pod) !== 'DaemonSet') continue;
       const refusal = await evict(api, pod);
-      if (refusal !== undefined) say(`  the cluster refuses ${refusal}; delete that Pod yourself`);
+      if (refusal !== undefined) print(`  the cluster refuses ${refusal}; delete that Pod yourself`);
     }
 }

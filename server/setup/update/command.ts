@@ -7,13 +7,13 @@ import { nodeHost } from '../../host/node.ts';
 import { pending, waitFor } from '../../host/wait.ts';
 import { readRecord, requireRecord } from '../../master/state/directory.ts';
 import { MASTER_REQUEST } from '../../master/state/limits.ts';
-import { apply, type Means, review, withLedger } from '../apply.ts';
+import { apply, type Dependencies, review, withLedger } from '../apply.ts';
 import { describeStages } from '../describe.ts';
 import { inspectMachine } from '../inspect.ts';
 import { aptSource, dnfSource } from '../install.ts';
 import { MASTER } from '../join-commands.ts';
 import { SETUP_LIMITS } from '../limits.ts';
-import type { PackageFile, Say, Setup, Situation } from '../model.ts';
+import type { PackageFile, Print, Setup, SetupState } from '../model.ts';
 import { BALANCER, DATA_DIRECTORY } from '../places.ts';
 import { readSecret } from '../request.ts';
 import { apiUrlsOf } from '../survey.ts';
@@ -25,23 +25,23 @@ import { installationOf, isStaged, runStaged } from './package.ts';
 import { readPause } from './pause.ts';
 import { planKeelson, planNode } from './plan.ts';
 import { readPackageFlag, readUpdate, type UpdateRequest } from './request.ts';
+import { isApiReady, underLock } from './restart-lock.ts';
 import { findStale } from './stale.ts';
-import { inTurn, isApiReady } from './turn.ts';
 
 const DRY_RUN = '\nThis was a dry run, and nothing was changed.';
 
-type Updating = Situation & { readonly request: UpdateRequest; readonly move: Move };
+type Updating = SetupState & { readonly request: UpdateRequest; readonly move: Move };
 
 /** Brings this machine up to date, and returns the exit code. Errors: UsageError, ExitError. */
-export async function update(given: Given, say: Say): Promise<number> {
+export async function update(given: Given, print: Print): Promise<number> {
   tolerateLostSession();
   const file = readPackageFlag(given);
   if (file !== undefined && !isStaged()) return runStaged(file);
   await withLedger(async (ledger) => {
-    const means = { ledger, say };
-    const setup = requireSetup(means);
+    const dependencies = { ledger, print };
+    const setup = requireSetup(dependencies);
     const request = await readUpdate(given, setup.choices, readSecret);
-    say('Checking this machine');
+    print('Checking this machine');
     // A package source that differs only in its release is not a foreign file: users may have edited the release.
     ledger.recognize(RELEASES.flatMap((each) => [aptSource(setup.choices, each), dnfSource(setup.choices, each)]));
     const facts = await inspectMachine(ledger.record, request);
@@ -50,14 +50,14 @@ export async function update(given: Given, say: Say): Promise<number> {
     const addressed = withAddresses(setup.cluster, request, facts);
     const cluster = { ...addressed, release: await readRelease().catch(() => addressed.release) };
     const move = decideMove(setup, addressed);
-    const situation = { request, facts, cluster, move, credentials: undefined, fresh: { token: '', backupKey: '' } };
-    await updateKeelson(situation, file, means);
-    if (!(await awaitApi(situation, say)) || !(await updateCredentials(request, means))) return;
-    if (move.phase !== 'none' && !request.isDryRun) await finishMove(situation, means);
+    const state = { request, facts, cluster, move, credentials: undefined, fresh: { token: '', backupKey: '' } };
+    await updateKeelson(state, file, dependencies);
+    if (!(await awaitApi(state, print)) || !(await updateCredentials(request, dependencies))) return;
+    if (move.phase !== 'none' && !request.isDryRun) await finishMove(state, dependencies);
     // The node's update ends with a check, which would depend on machines that have yet to move.
-    if (move.phase === 'files') return say(request.isDryRun ? DRY_RUN : `\n${request.name} uses the new addresses.`);
-    await updateNode(situation, means);
-    if (!request.isDryRun) say(`\n${request.name} is up to date, with Keelson ${VERSION}.`);
+    if (move.phase === 'files') return print(request.isDryRun ? DRY_RUN : `\n${request.name} uses the new addresses.`);
+    await updateNode(state, dependencies);
+    if (!request.isDryRun) print(`\n${request.name} is up to date, with Keelson ${VERSION}.`);
   });
   return EXIT.ok;
 }
@@ -73,7 +73,7 @@ function tolerateLostSession(): void {
 }
 
 /** Returns the recorded setup. A master that was moved by hand knows its addresses better. */
-function requireSetup({ ledger }: Means): Setup {
+function requireSetup({ ledger }: Dependencies): Setup {
   const { setup } = ledger.record;
   if (setup === undefined)
     throw new UsageError('keelson setup has not set up this machine; see docs/reference/without-setup.md');
@@ -86,24 +86,24 @@ function requireSetup({ ledger }: Means): Setup {
 
 /** Installs the package, and writes and restarts what has changed of Keelson's own services. */
 async function updateKeelson(
-  situation: Updating,
+  state: Updating,
   file: PackageFile | undefined,
-  { ledger, say }: Means,
+  { ledger, print }: Dependencies,
 ): Promise<void> {
-  const { request, cluster, move } = situation;
+  const { request, cluster, move } = state;
   const stale = await findStale();
-  const installation = file === undefined ? [] : await installationOf(file, situation.facts);
-  const plan = planKeelson(situation, { stale, move: move.phase === 'files' ? move : undefined, installation });
-  const errors = planNode(situation, { stale, mayDrain: false }).findings.filter(({ level }) => level !== 'warning');
-  review({ ...plan, findings: [...plan.findings, ...errors] }, { isDryRun: false, say });
+  const installation = file === undefined ? [] : await installationOf(file, state.facts);
+  const plan = planKeelson(state, { stale, move: move.phase === 'files' ? move : undefined, installation });
+  const errors = planNode(state, { stale, mayDrain: false }).findings.filter(({ level }) => level !== 'warning');
+  review({ ...plan, findings: [...plan.findings, ...errors] }, { isDryRun: false, print });
   if (move.phase === 'files' && request.role === 'worker') await assertMastersHaveMoved(cluster.apiUrls);
-  if (request.isDryRun) return say(describeStages(plan.stages));
+  if (request.isDryRun) return print(describeStages(plan.stages));
   const work = async (): Promise<void> => {
     if (move.phase === 'files') await ledger.amend({ cluster, move: 'files' });
-    await apply(plan, { ledger, say, situation });
+    await apply(plan, { ledger, print, state });
     if (move.phase === 'files') await ledger.amend({ move: 'pods' });
   };
-  await ((await needsLock(situation)) ? inTurn(request.update, say, work) : work());
+  await ((await needsLock(state)) ? underLock(request.update, print, work) : work());
 }
 
 /** Fails if a worker would give up masters that work for addresses at which none responds. Errors: UsageError. */
@@ -117,15 +117,15 @@ const needsLock = async ({ request, move }: Updating): Promise<boolean> =>
   request.role === 'master' && (move.phase !== 'files' || (await isApiReady(requireRecord(MASTER).apiUrl)));
 
 /** Waits for the API, and reports whether it is available. Errors: ExitError, unless masters may still have to move. */
-async function awaitApi({ request: { role, isDryRun }, move }: Updating, say: Say): Promise<boolean> {
+async function awaitApi({ request: { role, isDryRun }, move }: Updating, print: Print): Promise<boolean> {
   const isAvailable = async (): Promise<boolean> =>
     (await responds(`https://${BALANCER}`)) && (role === 'worker' || (await isApiReady(requireRecord(MASTER).apiUrl)));
   if (await isAvailable()) return true;
   if (isDryRun) {
-    say(`\nThe node's steps depend on the API, which is not available.${DRY_RUN}`);
+    print(`\nThe node's steps depend on the API, which is not available.${DRY_RUN}`);
     return false;
   }
-  say(`  waiting for a ready master behind the balancer at ${BALANCER}`);
+  print(`  waiting for a ready master behind the balancer at ${BALANCER}`);
   const timeoutMs = move.phase === 'none' ? SETUP_LIMITS.apiMs : SETUP_LIMITS.movedApiMs;
   const wait = { clock: nodeHost.clock, timeoutMs, pauseMs: SETUP_LIMITS.pollMs, onTimeout: () => false };
   if (await waitFor(wait, async () => (await isAvailable()) || pending())) return true;
@@ -133,8 +133,8 @@ async function awaitApi({ request: { role, isDryRun }, move }: Updating, say: Sa
     throw createFailure(
       'the API is not available; see sudo keelson status on a master, or if they have moved, set --masters',
     );
-  say('\nThis machine uses the new addresses. The API is not available until most masters do.');
-  say(role === 'master' ? 'Continue with the next master.' : 'Repeat this command then.');
+  print('\nThis machine uses the new addresses. The API is not available until most masters do.');
+  print(role === 'master' ? 'Continue with the next master.' : 'Repeat this command then.');
   return false;
 }
 
@@ -149,27 +149,27 @@ const responds = (url: string): Promise<boolean> =>
   );
 
 /** Replaces the kubelet's credentials if they are outdated, and reports whether they work afterwards. */
-async function updateCredentials(request: UpdateRequest, { ledger, say }: Means): Promise<boolean> {
+async function updateCredentials(request: UpdateRequest, { ledger, print }: Dependencies): Promise<boolean> {
   const found = await inspectCredentials(request);
   if (found.certificate === 'current' && !found.hasNewCas) return true;
-  say("Replacing the kubelet's credentials");
+  print("Replacing the kubelet's credentials");
   if (request.isDryRun) {
-    if (found.certificate === 'rejected') say(`\nThe node's steps cannot be shown without them.${DRY_RUN}`);
+    if (found.certificate === 'rejected') print(`\nThe node's steps cannot be shown without them.${DRY_RUN}`);
     return found.certificate !== 'rejected';
   }
   if (request.role === 'master' && found.certificate !== 'current') await restartForCa(found.caPem);
   await ledger.mark('kubelet', 'begin');
-  await renewCredentials(request, found, say);
+  await renewCredentials(request, found, print);
   await ledger.mark('kubelet', 'end');
   return true;
 }
 
 /** Restarts the Pods that use the old address, and records the end of the move, unless the controllers are paused. */
-async function finishMove(situation: Situation, { ledger, say }: Means): Promise<void> {
-  if (await readPause(situation.request.role))
-    return say(
+async function finishMove(state: SetupState, { ledger, print }: Dependencies): Promise<void> {
+  if (await readPause(state.request.role))
+    return print(
       'The controllers are paused, so kube-proxy and the network plugin keep the old address. Repeat this command after keelson controllers resume.',
     );
-  await restartForAddress(situation, say);
+  await restartForAddress(state, print);
   await ledger.amend({ move: undefined });
 }

@@ -14,7 +14,7 @@ import { readAuthorities } from '../../master/state/keys/authorities.ts';
 import { createNodeToken, MASTER } from '../join-commands.ts';
 import { editFile, writeAtomically } from '../ledger.ts';
 import { SETUP_LIMITS } from '../limits.ts';
-import type { Say } from '../model.ts';
+import type { Print } from '../model.ts';
 import { connect, connectAsKubelet, type NodeApi } from '../node-api.ts';
 import { BALANCER, NODE } from '../places.ts';
 import { execute } from '../program.ts';
@@ -47,11 +47,11 @@ export async function inspectCredentials(request: UpdateRequest): Promise<Creden
 }
 
 /** Replaces them, and restarts the kubelet. The old ones stay until the new ones exist. Errors: ExitError. */
-export async function renewCredentials(request: UpdateRequest, found: Credentials, say: Say): Promise<void> {
+export async function renewCredentials(request: UpdateRequest, found: Credentials, print: Print): Promise<void> {
   const { caPem, certificate } = found;
   if (certificate !== 'current') {
     const api = certificate === 'rejected' ? await connectWithToken(request, caPem) : connectAsKubelet(caPem);
-    await installCertificate(await requestCertificate(api, request.name, say));
+    await installCertificate(await requestCertificate(api, request.name, print));
   }
   await editFile({ path: NODE.kubeconfig, pattern: /(?<=certificate-authority-data: )\S+/, text: btoa(caPem) });
   await writeAtomically({ path: NODE.ca, text: caPem, mode: 0o644 });
@@ -81,7 +81,7 @@ async function connectWithToken({ role, update }: UpdateRequest, caPem: string):
 }
 
 /** Returns a certificate with its key, as the kubelet would request and store it. */
-async function requestCertificate(api: NodeApi, name: string, say: Say): Promise<string> {
+async function requestCertificate(api: NodeApi, name: string, print: Print): Promise<string> {
   const { requestPem, keyPem } = createRequest({ commonName: `system:node:${name}`, organizations: ['system:nodes'] });
   const spec = {
     request: btoa(requestPem),
@@ -92,7 +92,7 @@ async function requestCertificate(api: NodeApi, name: string, say: Say): Promise
   const created = await api.call<Created>('POST', REQUESTS, { metadata: { generateName: 'csr-' }, spec });
   let issued = '';
   const advice = 'see kubectl get csr, and resume paused controllers';
-  await waitFor(printedWait(say, SETUP_LIMITS.certificateMs, advice), async () => {
+  await waitFor(printedWait(print, SETUP_LIMITS.certificateMs, advice), async () => {
     issued = (await api.read<Created>(`${REQUESTS}/${created?.metadata.name}`))?.status?.certificate ?? '';
     return issued === '' ? pending('the certificate') : undefined;
   });

@@ -10,7 +10,7 @@ import { pending, waitFor } from '../../host/wait.ts';
 import { NOT_FOUND } from '../../master/state/admin-api.ts';
 import { podName } from '../../nodes/pod-state.ts';
 import { interruptibly } from '../../process/signals.ts';
-import type { Say } from '../model.ts';
+import type { Print } from '../model.ts';
 import { messageIn, type NodeApi } from '../node-api.ts';
 import { printedWait } from '../wait.ts';
 
@@ -23,7 +23,7 @@ export const isMovable = (pod: Pod): boolean =>
   !hasEnded(pod) && ![undefined, 'DaemonSet', 'Node'].includes(ownerKindOf(pod));
 
 /** Evicts the node's Pods as their budgets allow. If that fails, the node takes Pods again. Errors: ExitError. */
-export async function drain(api: NodeApi, name: string, wait: { say: Say; timeoutMs: number }): Promise<void> {
+export async function drain(api: NodeApi, name: string, wait: { print: Print; timeoutMs: number }): Promise<void> {
   const path = `/api/v1/nodes/${name}`;
   const node = await api.read<Node>(path);
   if (node === undefined) throw createFailure(`the cluster has no node ${name}; restart the kubelet to register it`);
@@ -35,10 +35,10 @@ export async function drain(api: NodeApi, name: string, wait: { say: Say; timeou
       await evictAll(api, await readPodsOn(api.read, name), { ...wait, name, signal });
       signal.throwIfAborted();
     } catch (error) {
-      if (wasInService) await uncordon(api, name).catch(() => wait.say(`  ${name} stays cordoned`));
+      if (wasInService) await uncordon(api, name).catch(() => wait.print(`  ${name} stays cordoned`));
       // The earlier run may have left the node half updated.
       else if (node.metadata.annotations?.[SETUP_CORDON_ANNOTATION] !== undefined)
-        wait.say(`  an earlier update has cordoned ${name}, which stays so until an update finishes`);
+        wait.print(`  an earlier update has cordoned ${name}, which stays so until an update finishes`);
       throw error;
     }
   });
@@ -47,15 +47,15 @@ export async function drain(api: NodeApi, name: string, wait: { say: Say; timeou
 async function evictAll(
   api: NodeApi,
   pods: readonly Pod[],
-  { name, signal, ...wait }: { name: string; signal: AbortSignal; say: Say; timeoutMs: number },
+  { name, signal, ...wait }: { name: string; signal: AbortSignal; print: Print; timeoutMs: number },
 ): Promise<void> {
   for (const pod of pods.filter((each) => ownerKindOf(each) === undefined && !hasEnded(each)))
-    wait.say(`  the Pod ${podName(pod)} has no controller, and keeps running`);
+    wait.print(`  the Pod ${podName(pod)} has no controller, and keeps running`);
   // A Pod that tolerates the cordon may come back, and is evicted only once.
   const uids = new Set(pods.filter(isMovable).map(({ metadata }) => metadata.uid));
   const advice = 'if no other node can take its Pods, --drain=false keeps them running';
-  if (uids.size > 0) wait.say(`  evicting the node's Pods; ${advice}`);
-  await waitFor(printedWait(wait.say, wait.timeoutMs, advice), async () => {
+  if (uids.size > 0) wait.print(`  evicting the node's Pods; ${advice}`);
+  await waitFor(printedWait(wait.print, wait.timeoutMs, advice), async () => {
     if (signal.aborted) return undefined;
     const left = (await readPodsOn(api.read, name)).filter(({ metadata }) => uids.has(metadata.uid));
     const refusals = [];

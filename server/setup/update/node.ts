@@ -11,14 +11,14 @@ import { heldRequestsOf } from '../../../workloads/scheduler/requests.ts';
 import { readPodsOn } from '../../check/survey.ts';
 import { adminAccess } from '../../master/state/admin-api.ts';
 import { acceptsAddons, nodeStateOf } from '../../nodes/node-state.ts';
-import { apply, choicesOf, type Means, review } from '../apply.ts';
+import { apply, choicesOf, type Dependencies, review } from '../apply.ts';
 import { warning } from '../findings.ts';
 import { inspectMachine } from '../inspect.ts';
 import { hasApt, sourceSteps } from '../install.ts';
 import { MASTER } from '../join-commands.ts';
-import { findLacks, isManaged } from '../lacks.ts';
 import { MIB, reservedMibOf } from '../memory.ts';
-import type { Choices, Plan, Situation } from '../model.ts';
+import { findMissingPackages, isManaged } from '../missing-packages.ts';
+import type { Choices, Plan, SetupState } from '../model.ts';
 import { connect, connectAsKubelet } from '../node-api.ts';
 import { query } from '../program.ts';
 import { allowedStages } from '../services.ts';
@@ -31,11 +31,11 @@ import { findStale } from './stale.ts';
 const EVICTION_MIB = 100;
 
 /** Updates and checks the node. Errors: UsageError, ExitError. */
-export async function updateNode(before: Situation, means: Means): Promise<void> {
+export async function updateNode(before: SetupState, dependencies: Dependencies): Promise<void> {
   const { request } = before;
-  const { ledger, say } = means;
+  const { ledger, print } = dependencies;
   const cluster = { ...before.cluster, release: await readRelease() };
-  const offeredKubelet = await refreshPackages({ ...before, cluster }, means);
+  const offeredKubelet = await refreshPackages({ ...before, cluster }, dependencies);
   const facts = await inspectMachine(ledger.record, request);
   const mayDrain = request.update?.drains === true && (await hasOtherNode(before));
   const options = {
@@ -43,7 +43,7 @@ export async function updateNode(before: Situation, means: Means): Promise<void>
     mayDrain,
     isPaused: mayDrain && (await readPause(request.role)),
   };
-  const reserving = (reservedMib: Choices['reservedMib']): Situation => ({
+  const reserving = (reservedMib: Choices['reservedMib']): SetupState => ({
     ...before,
     cluster,
     facts,
@@ -57,14 +57,14 @@ export async function updateNode(before: Situation, means: Means): Promise<void>
   const pods = staying(await readPodsOn(connectAsKubelet().read, request.name), planNode(wanted, options));
   const freeMib = facts.memoryBytes / MIB - EVICTION_MIB - requestedMibOf(pods);
   const fits = wantedMib <= Math.max(freeMib, reservedMibOf(kept));
-  const situation = fits ? wanted : kept;
-  const { stages, findings } = planNode(situation, options);
+  const state = fits ? wanted : kept;
+  const { stages, findings } = planNode(state, options);
   const text = `the node's Pods request too much to reserve ${wantedMib} MiB; drain it, and repeat this command`;
   const plan = { stages, findings: [...findings, ...warning('Mem', !fits, text)] };
-  if (!review(plan, { isDryRun: request.isDryRun, say, unchanged: 'the node was not changed' })) return;
+  if (!review(plan, { isDryRun: request.isDryRun, print, unchanged: 'the node was not changed' })) return;
   // The flags are kept only if they have worked.
-  await apply(plan, { ledger, say, situation });
-  await ledger.amend({ cluster, choices: choicesOf(situation) });
+  await apply(plan, { ledger, print, state });
+  await ledger.amend({ cluster, choices: choicesOf(state) });
 }
 
 /** Returns the release that the cluster serves. Errors: ExitError, NoResponse. */
@@ -77,12 +77,12 @@ export async function readRelease(): Promise<Release> {
 }
 
 /** Returns the newest kubelet that the package manager offers, if setup installs that. */
-async function refreshPackages(situation: Situation, means: Means): Promise<string | undefined> {
-  const { request, facts, cluster } = situation;
-  const isOurs = isManaged('kubelet', facts) || findLacks(situation).kubelet.length > 0;
+async function refreshPackages(state: SetupState, dependencies: Dependencies): Promise<string | undefined> {
+  const { request, facts, cluster } = state;
+  const isOurs = isManaged('kubelet', facts) || findMissingPackages(state).kubelet.length > 0;
   if (!request.installs || !isOurs || request.isDryRun) return undefined;
-  const stages = allowedStages(facts, [{ title: "Looking for Kubernetes' packages", steps: sourceSteps(situation) }]);
-  await apply({ findings: [], stages }, { ...means, situation });
+  const stages = allowedStages(facts, [{ title: "Looking for Kubernetes' packages", steps: sourceSteps(state) }]);
+  await apply({ findings: [], stages }, { ...dependencies, state });
   if (request.versions?.kubelet !== undefined) return undefined;
   const offer = hasApt(facts)
     ? /Candidate: (.*)/.exec(await query('apt-cache', 'policy', 'kubelet'))?.[1]
@@ -95,7 +95,7 @@ async function refreshPackages(situation: Situation, means: Means): Promise<stri
 }
 
 /** A kubelet may not list nodes. A worker always has the masters' nodes beside it. */
-async function hasOtherNode({ request: { name, role } }: Situation): Promise<boolean> {
+async function hasOtherNode({ request: { name, role } }: SetupState): Promise<boolean> {
   if (role === 'worker') return true;
   const nodes = await listAll<Node>(connect(adminAccess(MASTER)).read, '/api/v1/nodes');
   return nodes.some((node) => node.metadata.name !== name && acceptsAddons(nodeStateOf(node)));

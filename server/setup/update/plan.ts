@@ -7,8 +7,8 @@ import { balancerConfig, masterConfig } from '../contents.ts';
 import { conflict, warning, withIgnored } from '../findings.ts';
 import { basicSteps, downloadSteps, replaceSteps } from '../install.ts';
 import { kubeletFiles } from '../kubelet.ts';
-import { finalVersionOf, findLacks, type Lacks } from '../lacks.ts';
-import { type Finding, INSTALLABLE, type Plan, type Situation, type Stage, type Step } from '../model.ts';
+import { finalVersionOf, findMissingPackages, type MissingPackages } from '../missing-packages.ts';
+import { type Finding, INSTALLABLE, type Plan, type SetupState, type Stage, type Step } from '../model.ts';
 import { FILES, LEARNED_SERVERS, NODE } from '../places.ts';
 import { checkResolver } from '../resolver.ts';
 import { allowedStages, changedFiles, control, replacesAny, serviceSteps, systemSteps } from '../services.ts';
@@ -30,9 +30,9 @@ interface KeelsonChanges {
 }
 
 /** Returns the steps for Keelson's own package and services, and for new addresses. They need no API. */
-export function planKeelson(situation: Situation, { stale, installation, move }: KeelsonChanges): Plan {
-  const { request, facts, cluster } = situation;
-  const config = when(request.role === 'master', masterConfig(situation, { join: cluster.apiUrls.join() }));
+export function planKeelson(state: SetupState, { stale, installation, move }: KeelsonChanges): Plan {
+  const { request, facts, cluster } = state;
+  const config = when(request.role === 'master', masterConfig(state, { join: cluster.apiUrls.join() }));
   const balancer = [balancerConfig(cluster)];
   const installs = installation.length > 0;
   const isStale = (unit: KeelsonUnit): boolean => installs || stale[unit] !== undefined || isUnfinished(facts, unit);
@@ -51,12 +51,12 @@ export function planKeelson(situation: Situation, { stale, installation, move }:
     steps: when(installs, begin('package'), ...restarted.map(begin), ...installation, end('package')),
   };
   if (move !== undefined) {
-    const steps = [...changedFiles(facts, [...config, ...balancer]).map(write), ...moveSteps(situation, move.nodeIp)];
+    const steps = [...changedFiles(facts, [...config, ...balancer]).map(write), ...moveSteps(state, move.nodeIp)];
     return { findings: [], stages: allowedStages(facts, [install, { title: 'Changing the addresses', steps }]) };
   }
   const master = [...when(installs, task('await-masters')), ...restart('keelson-server', config)];
   return withoutEdited(
-    situation,
+    state,
     warning(
       'Package',
       !installs && isUnfinished(facts, 'package'),
@@ -78,22 +78,22 @@ interface NodeChanges {
 }
 
 /** Returns the steps for the node's programs and files. Everything is downloaded before a Pod is evicted. */
-export function planNode(situation: Situation, { stale, mayDrain, isPaused = false }: NodeChanges): Plan {
-  const { request, facts } = situation;
-  const lacks = findLacks(situation);
-  const replaced = INSTALLABLE.filter((name) => request.installs && lacks[name].length > 0);
+export function planNode(state: SetupState, { stale, mayDrain, isPaused = false }: NodeChanges): Plan {
+  const { request, facts } = state;
+  const missing = findMissingPackages(state);
+  const replaced = INSTALLABLE.filter((name) => request.installs && missing[name].length > 0);
   const installsKubelet = replaced.includes('kubelet');
   const isNewKubelet = installsKubelet || stale.kubelet === 'program' || isUnfinished(facts, 'kubeadm');
   const restartsKubelet = isNewKubelet || isUnfinished(facts, 'kubelet');
   const drains = mayDrain && (replaced.length > 0 || isNewKubelet || stale.containerd === 'program');
-  const versions = replaced.map((name) => `${name} ${finalVersionOf(name, situation, lacks).join('.')}`).join(', ');
-  const runtime = containerdFiles(situation, finalVersionOf('containerd', situation, lacks));
-  const kubelet = kubeletFiles(situation, finalVersionOf('kubelet', situation, lacks));
+  const versions = replaced.map((name) => `${name} ${finalVersionOf(name, state, missing).join('.')}`).join(', ');
+  const runtime = containerdFiles(state, finalVersionOf('containerd', state, missing));
+  const kubelet = kubeletFiles(state, finalVersionOf('kubelet', state, missing));
   const restart = (unit: 'containerd' | 'kubelet', files: typeof kubelet, isNew: boolean): readonly Step[] =>
     serviceSteps(facts, unit, { files, isStale: isNew || stale[unit] !== undefined });
   const replacement = [
     ...when(installsKubelet, begin('kubeadm'), begin('kubernetes')),
-    ...replaceSteps(situation, lacks),
+    ...replaceSteps(state, missing),
     ...when(installsKubelet, end('kubernetes')),
   ];
   const pause = conflict(
@@ -101,11 +101,11 @@ export function planNode(situation: Situation, { stale, mayDrain, isPaused = fal
     drains && isPaused,
     'the controllers are paused, so nothing would replace the evicted Pods; run keelson controllers resume on a master, or add --drain=false',
   );
-  const downloads = [...basicSteps(situation, lacks), ...downloadSteps(situation, lacks)];
+  const downloads = [...basicSteps(state, missing), ...downloadSteps(state, missing)];
   const onMaster = [...when(isWritable(facts, facts.administrator.kubeconfig), task('kubeconfig')), task('kube-proxy')];
   return withoutEdited(
-    situation,
-    [...checkNode(situation, lacks), ...pause],
+    state,
+    [...checkNode(state, missing), ...pause],
     [
       { title: 'Downloading', steps: when(request.installs, ...downloads) },
       { title: 'Draining the node', steps: when(drains, task('drain')) },
@@ -114,9 +114,9 @@ export function planNode(situation: Situation, { stale, mayDrain, isPaused = fal
         title: 'Updating the node',
         steps: [
           ...when(isNewKubelet, begin('kubeadm')),
-          ...systemSteps(situation),
+          ...systemSteps(state),
           ...restart('containerd', runtime, replaced.includes('containerd')),
-          ...when(isNewKubelet, ...upgradeSteps(situation)),
+          ...when(isNewKubelet, ...upgradeSteps(state)),
           ...restart('kubelet', kubelet, restartsKubelet),
           ...when(restartsKubelet, end('kubeadm'), end('kubelet')),
           ...when(request.role === 'master', ...onMaster),
@@ -127,13 +127,13 @@ export function planNode(situation: Situation, { stale, mayDrain, isPaused = fal
   );
 }
 
-function checkNode(situation: Situation, lacks: Lacks): readonly Finding[] {
-  const { request, facts, cluster } = situation;
-  const kubelet = finalVersionOf('kubelet', situation, lacks);
+function checkNode(state: SetupState, missing: MissingPackages): readonly Finding[] {
+  const { request, facts, cluster } = state;
+  const kubelet = finalVersionOf('kubelet', state, missing);
   return withIgnored(request, [
     ...checkContainerd(facts),
-    ...checkPrograms(situation, lacks),
-    ...checkReservation(situation),
+    ...checkPrograms(state, missing),
+    ...checkReservation(state),
     ...checkResolver(facts),
     ...warning(
       'KubeletVersion',
@@ -144,7 +144,7 @@ function checkNode(situation: Situation, lacks: Lacks): readonly Finding[] {
 }
 
 /** The node works with its edited files, so they do not stop an update. */
-function withoutEdited({ facts }: Situation, findings: readonly Finding[], stages: readonly Stage[]): Plan {
+function withoutEdited({ facts }: SetupState, findings: readonly Finding[], stages: readonly Stage[]): Plan {
   const writes = stages.flatMap(({ steps }) => steps).filter((step) => step.type === 'write');
   const kept = writes.flatMap(({ path }) =>
     warning('File', !isWritable(facts, path), `${path} was edited, and stays as it is`),
@@ -153,7 +153,7 @@ function withoutEdited({ facts }: Situation, findings: readonly Finding[], stage
 }
 
 /** In a file that the user has edited, only the addresses change. A master is not ready until most have moved. */
-function moveSteps({ request, facts, cluster }: Situation, nodeIp: string): readonly Step[] {
+function moveSteps({ request, facts, cluster }: SetupState, nodeIp: string): readonly Step[] {
   const urls = cluster.apiUrls.join();
   const master = [
     ...when(
@@ -176,7 +176,7 @@ function moveSteps({ request, facts, cluster }: Situation, nodeIp: string): read
 }
 
 /** kubeadm removes a flag that 1.35 has dropped only if the upgrade skips no release. */
-const upgradeSteps = ({ request: { ignored } }: Situation): readonly Step[] => [
+const upgradeSteps = ({ request: { ignored } }: SetupState): readonly Step[] => [
   run('kubeadm', 'upgrade', 'node', ...when(ignored.length > 0, `--ignore-preflight-errors=${ignored.join()}`)),
   edit(NODE.kubeletFlags, / ?--pod-infra-container-image=[^\s"]+/, ''),
 ];

@@ -4,27 +4,27 @@ import { createFailure } from '../../../config/usage-error.ts';
 import { pending, waitFor } from '../../host/wait.ts';
 import { awaitNode } from '../await-node.ts';
 import { SETUP_LIMITS } from '../limits.ts';
-import type { Request, Say } from '../model.ts';
+import type { Print, Request } from '../model.ts';
 import { connectAsKubelet } from '../node-api.ts';
 import { query } from '../program.ts';
 import { printedWait } from '../wait.ts';
 import { uncordon } from './drain.ts';
 
 /** Checks the updated node, and then lets it take Pods. Errors: ExitError. */
-export async function returnToService(request: Request, say: Say): Promise<void> {
+export async function returnToService(request: Request, print: Print): Promise<void> {
   const { name } = request;
-  await awaitKubelet(name, say);
-  if (!(await awaitNode(request, say))) throw createFailure('the check has failed, so a drained node stays cordoned');
+  await awaitKubelet(name, print);
+  if (!(await awaitNode(request, print))) throw createFailure('the check has failed, so a drained node stays cordoned');
   if (!(await uncordon(connectAsKubelet(), name)))
-    say(`It was cordoned before, and stays so until you run kubectl uncordon ${name}.`);
+    print(`It was cordoned before, and stays so until you run kubectl uncordon ${name}.`);
 }
 
 /** The Node stays ready for a while after its kubelet has failed to start, so this needs a new heartbeat. */
-async function awaitKubelet(name: string, say: Say): Promise<void> {
+async function awaitKubelet(name: string, print: Print): Promise<void> {
   const { read } = connectAsKubelet();
   const installed = versionIn(await query('kubelet', '--version'))?.join();
   const sinceMs = Date.now();
-  await waitFor(printedWait(say, SETUP_LIMITS.nameMs, 'see journalctl -u kubelet'), async () => {
+  await waitFor(printedWait(print, SETUP_LIMITS.nameMs, 'see journalctl -u kubelet'), async () => {
     const failure = await findExitCause();
     if (failure !== undefined) return pending(`the kubelet, which exits with ${failure}`);
     const lease = await read<{ readonly spec: { readonly renewTime?: string } }>(

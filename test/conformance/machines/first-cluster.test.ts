@@ -8,7 +8,7 @@ import { bootFirstCluster, FIRST } from './first-cluster.ts';
 import { testMaintenance } from './maintenance.ts';
 import { testRecovery } from './recovery.ts';
 
-/** Follows the manual from blank machines through faults, recovery and maintenance, on one set of machines. */
+/** Follows the manual from empty machines through faults, recovery and maintenance, on one set of machines. */
 
 const cluster = await bootFirstCluster();
 const { machines, m1, m2, n1, reader, onCluster } = cluster;

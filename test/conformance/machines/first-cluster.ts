@@ -26,9 +26,9 @@ export async function bootFirstCluster() {
   function onCluster(name: string, work: (t: TestContext) => Promise<void>): void {
     test(name, async (t) => {
       assert.notEqual(state, 'broken', 'an earlier test has left no working cluster');
-      const isBlank = state === 'blank';
+      const isEmpty = state === 'blank';
       state = 'broken';
-      if (isBlank) await setUp();
+      if (isEmpty) await setUp();
       await work(t);
       state = 'running';
     });

@@ -96,7 +96,7 @@ export class SystemdMachine {
     await this.#container?.exited;
   }
 
-  /** Deletes the disk of a machine that is off. Its next start is that of a blank one. */
+  /** Deletes the disk of a machine that is off. Its next start is that of an empty one. */
   erase(): Promise<void> {
     return rm(this.#folder, { recursive: true, maxRetries: 10 });
   }

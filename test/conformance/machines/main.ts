@@ -1,4 +1,4 @@
-/** Boots blank machines and an S3 server for trials by hand. README.md has the usage. */
+/** Boots empty machines and an S3 server for trials by hand. README.md has the usage. */
 
 import { existsSync, rmSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';

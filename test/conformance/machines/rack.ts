@@ -18,7 +18,7 @@ export interface Machines extends Rack {
   close(): Promise<void>;
 }
 
-/** Boots blank machines. Needs root. */
+/** Boots empty machines. Needs root. */
 export async function bootMachines(names: readonly MachineName[]): Promise<Machines> {
   process.umask(0o022);
   const [folder, network, cgroup] = await Promise.all([temporaryFolder(), createNetwork(0), createCgroup()]);

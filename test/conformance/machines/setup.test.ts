@@ -22,7 +22,7 @@ const filesOn = async (machine: SystemdMachine): Promise<readonly string[]> =>
       'sudo find /etc /home -type f,l ! -name .kubelet-keep ! -path "*/cache/*" -printf "%p %s %m\\n" | sort',
     )
   ).split('\n');
-const blank = await filesOn(m1);
+const empty = await filesOn(m1);
 const joinCommand = async (): Promise<string> =>
   inContainer(JSON.parse(await m1.type('sudo keelson setup join-commands -o json')).worker.command);
 
@@ -39,7 +39,7 @@ test('a dry run and a failed check change nothing', async () => {
   await assertRejected(m1, 'keelson setup master', /needs root/);
   await assertRejected(m1, `${FOUND} --cluster-cidr 10.0.0.0/16`, /\[Ranges\]/);
   await assertRejected(m1, `${FOUND} --backup-url file:///missing`, /needs the directory/);
-  assert.deepEqual(await filesOn(m1), blank);
+  assert.deepEqual(await filesOn(m1), empty);
 });
 
 test('a setup that loses power twice is finished by repeating it', async () => {
@@ -112,7 +112,7 @@ test('an undo keeps the data, with which the master returns', async () => {
     await machine.type('sudo keelson setup undo');
     assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns|httpd" || true'), '');
   }
-  assert.deepEqual(await filesOn(m1), blank);
+  assert.deepEqual(await filesOn(m1), empty);
   await m1.type(`${FOUND} --schedulable; kubectl get secret kept; kubectl delete node n1`);
   assert.doesNotMatch(await m1.type('kubectl get node m1 -o jsonpath={.spec.taints}'), /control-plane/);
   assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);

@@ -16,7 +16,7 @@ const OPTIONS = {
   image: 'busybox',
   pullPolicy: 'Always',
   timeoutMs: 600_000,
-  say: () => undefined,
+  print: () => undefined,
 } as const;
 const WAIT = { timeoutMs: 120_000, everyMs: 50 };
 

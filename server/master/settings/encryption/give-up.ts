@@ -24,7 +24,7 @@ import { pluginsOf, withStores } from './survey.ts';
 interface GiveUpOptions {
   /** The code of the loss to accept. Without it, the losses are only printed. */
   readonly confirm?: string | undefined;
-  readonly say: RolloutIo['say'];
+  readonly print: RolloutIo['print'];
 }
 
 interface Cluster extends RolloutIo {
@@ -34,8 +34,8 @@ interface Cluster extends RolloutIo {
 }
 
 /** Prints what can be given up, or gives up one loss. It can be interrupted and repeated. Errors: UsageError, ExitError. */
-export const giveUp = (machine: MasterMachine, { confirm, say }: GiveUpOptions): Promise<void> =>
-  withRolloutIo(machine, { what: 'cannot give up objects', say }, async (io) => {
+export const giveUp = (machine: MasterMachine, { confirm, print }: GiveUpOptions): Promise<void> =>
+  withRolloutIo(machine, { what: 'cannot give up objects', print }, async (io) => {
     const settled = await readSettled(io);
     assertSameKeys(io, settled);
     await assertPluginAgrees(io, requireRecord(machine).name);
@@ -47,7 +47,7 @@ export const giveUp = (machine: MasterMachine, { confirm, say }: GiveUpOptions):
         const details = { loss: loss.title, objects: String(loss.objects.length) };
         return runAudited(machine, { verb: 'post', path: 'secrets/give-up', details }, () => accept(loss, cluster));
       }
-      say(losses.map((each) => describeLoss(each, machine)).join('\n\n') || 'There is nothing to give up.');
+      print(losses.map((each) => describeLoss(each, machine)).join('\n\n') || 'There is nothing to give up.');
       if (confirm !== undefined) throw createFailure('--confirm matches no current loss. Nothing was changed');
     });
   });
@@ -112,19 +112,19 @@ async function accept(loss: Loss, cluster: Cluster): Promise<void> {
   if (provider !== undefined && loss.fault === 'unavailable') return leaveKms({ ...loss, provider }, cluster);
   const plugin = pluginsOf(cluster.settled.current, cluster.machine).find(({ name }) => name === provider);
   if (plugin !== undefined && seed !== undefined) await confirmRejection(cluster, plugin.name, seed);
-  cluster.say(`Deleted ${counted(await deleteObjects(loss.objects), 'object')}.`);
+  cluster.print(`Deleted ${counted(await deleteObjects(loss.objects), 'object')}.`);
 }
 
 /** The first change also restarts the API servers, so that none can write with a seed of the KMS afterwards. */
 async function leaveKms(loss: Loss & { readonly provider: string }, cluster: Cluster): Promise<void> {
   const { provider } = loss;
-  const { machine, settled, say } = cluster;
+  const { machine, settled, print } = cluster;
   if (requireRecord(machine).state === 'founding')
     throw new UsageError(`this master has not completed its first start; stop it, and add --${GIVE_UP_FLAG}`, {
       action: 'give-up-at-restore',
     });
   if (loss.objects.length > 0 && settled.state.masters.some(({ report }) => report?.sources[PROVIDER_CONFIG]))
-    say('warning: after a restart, an API server no longer reads the listed objects, so save them just before it');
+    print('warning: after a restart, an API server no longer reads the listed objects, so save them just before it');
   checkOverrides(cluster, settled, {
     name: PROVIDER_CONFIG,
     value: withoutKms(settled.current, provider)[PROVIDER_CONFIG],
@@ -136,13 +136,13 @@ async function leaveKms(loss: Loss & { readonly provider: string }, cluster: Clu
   if (now === undefined) throw createFailure(`the KMS ${provider} has returned. Nothing was deleted`);
   const confirmed = new Set(namesOf(loss));
   if (!namesOf(now).every((name) => confirmed.has(name))) {
-    say(describeLoss(now, machine));
+    print(describeLoss(now, machine));
     throw createFailure('further objects were written meanwhile. Nothing was deleted');
   }
   await confirmOutage(cluster, provider);
-  say(`Deleted ${counted(await deleteObjects(now.objects), 'object')}.`);
+  print(`Deleted ${counted(await deleteObjects(now.objects), 'object')}.`);
   await changeKeys(cluster, `removing the KMS ${provider}`, (current) => withoutKms(current, provider));
-  say(
+  print(
     `The cluster's keys are now those in ${join(machine.root, 'settings', ENCRYPTION_FILE)}. If you keep a copy of ${machine.pki} for snapshots, copy it again now.`,
   );
 }

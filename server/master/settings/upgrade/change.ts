@@ -85,7 +85,7 @@ function switchMasters(
 export async function finishUpgrade(io: UpgradeIo, step: Step): Promise<Upgrade> {
   const findings = await settleUpgrade(io, step);
   if (blockersOf(findings).length === 0) return { ...step, outcome: 'changed', findings };
-  io.say(`objects that need Kubernetes ${step.from} were written meanwhile`);
+  io.print(`objects that need Kubernetes ${step.from} were written meanwhile`);
   await retryRollout(async () =>
     switchMasters(io, await requireServed(io, step.to), { to: step.from, isReturning: true }),
   );

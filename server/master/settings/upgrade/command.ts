@@ -29,10 +29,10 @@ import { UPGRADE_LIMITS } from './limits.ts';
 /** Changes the cluster's Kubernetes release through a master. Errors: UsageError, ExitError. */
 export function upgrade(
   machine: MasterMachine,
-  { to, isDryRun, say }: { readonly to: Release; readonly isDryRun: boolean; readonly say: UpgradeIo['say'] },
+  { to, isDryRun, print }: { readonly to: Release; readonly isDryRun: boolean; readonly print: UpgradeIo['print'] },
 ): Promise<Upgrade> {
   const run = (): Promise<Upgrade> =>
-    withChangeIo(machine, say, (base) => withUpgradeIo(machine, base, (io) => changeRelease(io, to, { isDryRun })));
+    withChangeIo(machine, print, (base) => withUpgradeIo(machine, base, (io) => changeRelease(io, to, { isDryRun })));
   if (isDryRun) return run();
   const detailsOf = ({ from, outcome }: Upgrade) => ({ from, outcome });
   return runAudited(machine, { verb: 'post', path: 'upgrade', details: { to }, detailsOf }, run);
@@ -59,7 +59,7 @@ export function upgradeReconciler({
     if (record?.release?.former === undefined || record.changeVersion !== undefined) return undefined;
     const { header, leader } = await kv.status(CALL);
     if (idleMsOf(revision) < ROLLOUT_LIMITS.takeOverMs || leader !== header?.memberId) return AGAIN;
-    return withUpgradeIo(machine, rolloutIoOf(machine, kv, { say: (line) => logger.info({}, line) }), finish);
+    return withUpgradeIo(machine, rolloutIoOf(machine, kv, { print: (line) => logger.info({}, line) }), finish);
   };
   return { name: 'upgrade', inputs: { records: [SETTINGS_RECORD] }, maxBackoffMs: UPGRADE_LIMITS.retryMs, reconcile };
 }

@@ -59,7 +59,8 @@ export const supersedes = (later: Generation, earlier: Generation): boolean =>
   later.number > earlier.number && later.predecessors.includes(earlier.id);
 
 /** Reports whether `other` may run beside `own`: it succeeds `own`, or both began without knowing of each other. */
-export const rivals = (other: Generation, own: Generation): boolean => other.id !== own.id && !supersedes(own, other);
+export const conflictsWith = (other: Generation, own: Generation): boolean =>
+  other.id !== own.id && !supersedes(own, other);
 
 /** Reports whether a master of `own` may have to fence itself for `other`. */
 export const threatens = (other: Generation, own: Generation): boolean =>
@@ -95,7 +96,7 @@ export function overtake(own: Generation, others: readonly Generation[], nowMs: 
  */
 export function resumeGeneration(own: Generation, known: readonly Generation[], nowMs: number): Generation {
   const [merged, others] = [known.reduce(merge, own), known.filter(({ id }) => id !== own.id)];
-  return others.some((other) => rivals(other, merged)) ? overtake(merged, others, nowMs) : merged;
+  return others.some((other) => conflictsWith(other, merged)) ? overtake(merged, others, nowMs) : merged;
 }
 
 /** Reports whether a store has begun the generation that one of its masters has resumed. */

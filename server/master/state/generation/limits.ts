@@ -10,7 +10,7 @@ export const GENERATION_LIMITS = {
   /** How often it visits the masters of earlier generations, and reads the archive. */
   visitMs: 5_000,
   readArchiveMs: 10_000,
-  /** Of those looks, one in so many lists the archive in any case, and one in so many reads the minor names too. */
+  /** Of those probes, one in so many lists the archive in any case, and one in so many reads the minor names too. */
   looksPerListing: 360,
   looksPerMinor: 12,
   /** How long after its start a generation makes those visits. The addresses then have other uses. */

@@ -4,7 +4,7 @@ import { minorOf, RELEASES, type Release } from '../../apiserver/scheme/releases
 import { assert } from '../../base/assert.ts';
 import { isOlder, type Version, versionIn } from '../../base/semantic-version.ts';
 import { COMPONENTS, imageOf, oldestContainerdFor } from '../../workloads/components.ts';
-import type { Facts, Installable, Situation } from './model.ts';
+import type { Facts, Installable, SetupState } from './model.ts';
 import { FILES, NODE } from './places.ts';
 import { isUnfinished, stateOf, when } from './steps.ts';
 
@@ -12,14 +12,14 @@ import { isUnfinished, stateOf, when } from './steps.ts';
 export const MAX_SKEW = 3;
 
 /** What is wrong with each program, as clauses. The kubelet stands for all of Kubernetes' packages. */
-export interface Lacks extends Readonly<Record<Installable, readonly string[]>> {
+export interface MissingPackages extends Readonly<Record<Installable, readonly string[]>> {
   /** The names of the distribution's packages. */
   readonly packages: readonly string[];
 }
 
 /** Returns the programs that are missing or too old, and for an update also those of setup's that are outdated. */
-export function findLacks(situation: Situation): Lacks {
-  const { facts, cluster, request } = situation;
+export function findMissingPackages(state: SetupState): MissingPackages {
+  const { facts, cluster, request } = state;
   const { versions, programs, units } = facts;
   const oldest: Version = [1, minorOf(cluster.release) - MAX_SKEW, 0];
   const kubelet = [
@@ -27,23 +27,23 @@ export function findLacks(situation: Situation): Lacks {
     ...checkOldest('kubeadm', versions.kubeadm, oldest),
     ...when(request.role === 'master' && !programs.includes('kubectl'), 'kubectl is missing'),
     ...when(!facts.hasCniPrograms, `the programs in ${NODE.cniPrograms} are missing`),
-    ...checkWanted('kubelet', situation),
+    ...checkWanted('kubelet', state),
     ...when(
       request.installs && request.update !== undefined && isUnfinished(facts, 'kubernetes'),
       "the installation of Kubernetes' packages was interrupted",
     ),
   ];
-  const [, minor] = (kubelet.length === 0 && versions.kubelet) || wantedVersionOf('kubelet', situation);
+  const [, minor] = (kubelet.length === 0 && versions.kubelet) || wantedVersionOf('kubelet', state);
   const containerd = [
     ...checkOldest('containerd', units['containerd'] ? versions.containerd : undefined, oldestContainerdFor(minor)),
     ...when(stateOf(facts, FILES.unpacking) === 'own', 'the installation of containerd was interrupted'),
-    ...checkWanted('containerd', situation),
+    ...checkWanted('containerd', state),
   ];
   const mayReplaceRunc = request.installs && !isInstalledByHand('runc', facts) && (!facts.isNode || !!request.update);
   const runc = [
     ...when(!programs.includes('runc'), 'runc is missing'),
     ...when(mayReplaceRunc && hasEscapes(versions.runc), `runc ${versions.runc?.join('.')} has container escapes`),
-    ...checkWanted('runc', situation),
+    ...checkWanted('runc', state),
   ];
   const packages = [
     ...when(!programs.includes('iptables'), 'iptables'),
@@ -53,7 +53,7 @@ export function findLacks(situation: Situation): Lacks {
 }
 
 /** Returns the version that setup installs. The kubelet's is the newest that is known of its release. */
-export function wantedVersionOf(name: Installable, { request, cluster, offeredKubelet }: Situation): Version {
+export function wantedVersionOf(name: Installable, { request, cluster, offeredKubelet }: SetupState): Version {
   const usual =
     name === 'kubelet' ? (offeredKubelet ?? imageOf('kube-proxy', cluster.release)) : COMPONENTS.programs[name].version;
   const version = versionIn(request.versions?.[name] ?? usual);
@@ -62,13 +62,13 @@ export function wantedVersionOf(name: Installable, { request, cluster, offeredKu
 }
 
 /** Returns the version that the machine has after the installation. */
-export function finalVersionOf(name: Installable, situation: Situation, lacks: Lacks): Version {
-  const isKept = !situation.request.installs || lacks[name].length === 0;
-  return (isKept && situation.facts.versions[name]) || wantedVersionOf(name, situation);
+export function finalVersionOf(name: Installable, state: SetupState, missing: MissingPackages): Version {
+  const isKept = !state.request.installs || missing[name].length === 0;
+  return (isKept && state.facts.versions[name]) || wantedVersionOf(name, state);
 }
 
 /** Returns the release whose packages the machine gets. */
-export const kubeletReleaseOf = ({ request, cluster }: Situation): Release =>
+export const kubeletReleaseOf = ({ request, cluster }: SetupState): Release =>
   RELEASES.find((release) => request.versions?.kubelet?.startsWith(`${release}.`)) ?? cluster.release;
 
 /** Reports whether setup has installed a program, and therefore updates it. */
@@ -97,11 +97,11 @@ function checkOldest(name: string, found: Version | undefined, oldest: Version):
 }
 
 /** On a node, only an update replaces a working program, because only it drains. Only a flag selects an older one. */
-function checkWanted(name: Installable, situation: Situation): readonly string[] {
-  const { request, facts } = situation;
+function checkWanted(name: Installable, state: SetupState): readonly string[] {
+  const { request, facts } = state;
   const found = facts.versions[name];
   if (found === undefined || !request.installs || (facts.isNode && request.update === undefined)) return [];
-  const wanted = wantedVersionOf(name, situation);
+  const wanted = wantedVersionOf(name, state);
   const differs =
     request.versions?.[name] === undefined
       ? request.update !== undefined && isManaged(name, facts) && isOlder(found, wanted)

@@ -1,4 +1,4 @@
-/** Plans how blank members begin a cluster, and restores the archive if that is the plan. */
+/** Plans how empty members begin a cluster, and restores the archive if that is the plan. */
 
 import { type Archive, RESTORED_TO_ROW, type Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
@@ -18,9 +18,9 @@ import type { MemberIo } from '../../member/member-io.ts';
 import { foundingCluster } from '../../member/start/identity.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Host } from '../host/host.ts';
-import type { Beginning } from './decide.ts';
+import type { BootstrapPlan } from './decide.ts';
 
-export interface BeginningSources {
+export interface BootstrapSources {
   readonly config: MemberConfig;
   readonly backup: ArchiveSettings | undefined;
   /** Replaces `backup`, so that a correction reaches a member that waits. Errors: UsageError. */
@@ -31,11 +31,11 @@ export interface BeginningSources {
   readonly logger: Logger;
 }
 
-/** A beginning that can fill the data directory if it is a restore. That fails with ArchiveError or DiskError. */
-export type PlannedBeginning = Beginning & { readonly run?: () => Promise<Restored> };
+/** A bootstrap plan that can fill the data directory if it is a restore. That fails with ArchiveError or DiskError. */
+export type RunnableBootstrap = BootstrapPlan & { readonly run?: () => Promise<Restored> };
 
 /** Returns how the cluster begins, or why it must not. */
-export async function planBeginning(sources: BeginningSources): Promise<PlannedBeginning> {
+export async function planBootstrap(sources: BootstrapSources): Promise<RunnableBootstrap> {
   const { config, restore, readBackup = () => sources.backup } = sources;
   const founding = { type: 'found', clusterId: foundingCluster(config).clusterId } as const;
   try {
@@ -58,8 +58,8 @@ export async function planBeginning(sources: BeginningSources): Promise<PlannedB
 async function planRestoring(
   archive: Archive,
   timelines: readonly Timeline[],
-  sources: BeginningSources & { readonly backup: ArchiveSettings; readonly restore: DeclaredRestore },
-): Promise<PlannedBeginning> {
+  sources: BootstrapSources & { readonly backup: ArchiveSettings; readonly restore: DeclaredRestore },
+): Promise<RunnableBootstrap> {
   const { config, backup, restore, io, logger } = sources;
   const restoredTo = describeRestore(restore);
   const forNewest = `for the newest data, set restore-to to latest and restore-from-timeline to ${timelines.at(-1)?.number}`;
@@ -127,11 +127,11 @@ export function describeRestore({ target, timeline }: DeclaredRestore): string {
 /** Errors: those of `work`. */
 export function useArchive<T>(
   settings: ArchiveSettings,
-  { host }: Pick<BeginningSources, 'host'>,
+  { host }: Pick<BootstrapSources, 'host'>,
   work: (archive: Archive) => Promise<T>,
 ): Promise<T> {
   const archive = host.openArchive(settings, { attempts: S3_LIMITS.commandAttempts });
   return work(archive).finally(() => archive.store.close());
 }
 
-const rejected = (reason: string): Beginning => ({ type: 'rejected', reason });
+const rejected = (reason: string): BootstrapPlan => ({ type: 'rejected', reason });

@@ -3,14 +3,14 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { Declaration } from '../../config/member/declared-options.ts';
 import { sleep } from '../../io/timers.ts';
-import { generationOf, relate, type Sighting, sightingOf } from '../../member/lineage/relation.ts';
+import { generationOf, type Observation, observationOf, relate } from '../../member/lineage/relation.ts';
 import type { Member } from '../../member/member.ts';
 import { isEntryOf } from './decide.ts';
 import { type Displacement, describeContinuing } from './displacement.ts';
 import { DECLARED_LIMITS } from './limits.ts';
 import { asDeclared, including, survey } from './peers.ts';
 
-interface RivalWatch {
+interface DisplacementWatch {
   /** Returns undefined if the declaration cannot be read. */
   readonly declaration: () => Declaration | undefined;
   /** Called after each round in which the member may continue. */
@@ -20,9 +20,9 @@ interface RivalWatch {
 }
 
 /** Returns the cluster for which the member must stop, or undefined when it stops anyway. Errors: DiskError. */
-export async function awaitRival(member: Member, watch: RivalWatch): Promise<Displacement | undefined> {
-  for (; member.isRunning; await sleep(member.io.clock, DECLARED_LIMITS.rivalsMs)) {
-    const found = await judgeAll(member, await lookAround(member, watch.declaration()), watch);
+export async function awaitDisplacement(member: Member, watch: DisplacementWatch): Promise<Displacement | undefined> {
+  for (; member.isRunning; await sleep(member.io.clock, DECLARED_LIMITS.surveyMs)) {
+    const found = await judgeAll(member, await observePeers(member, watch.declaration()), watch);
     if (found !== undefined) return found;
     watch.onCleared();
   }
@@ -30,46 +30,46 @@ export async function awaitRival(member: Member, watch: RivalWatch): Promise<Dis
 }
 
 /** Asks the declared and the listed members, except those that are connected as members of this cluster. */
-async function lookAround(member: Member, declaration: Declaration | undefined): Promise<readonly Sighting[]> {
+async function observePeers(member: Member, declaration: Declaration | undefined): Promise<readonly Observation[]> {
   const { members, connectedSinceMs } = member.clusterView();
   const known = members.filter(({ ID }) => ID === member.id || connectedSinceMs(ID as MemberId) !== undefined);
   const others = including(declaration?.members ?? [], members.map(asDeclared)).filter(
     ({ name, peerUrls }) => name !== member.name && !known.some((each) => isEntryOf(each, peerUrls)),
   );
-  const peers = others.length === 0 ? [] : await survey(member.io, others, member.keeper.standing);
-  return [...member.keeper.takeCallers(), ...peers.flatMap(({ sighting }) => sighting ?? [])];
+  const peers = others.length === 0 ? [] : await survey(member.io, others, member.keeper.status);
+  return [...member.keeper.takeCallers(), ...peers.flatMap(({ observation }) => observation ?? [])];
 }
 
 async function judgeAll(
   member: Member,
-  sightings: readonly Sighting[],
-  { report }: RivalWatch,
+  observations: readonly Observation[],
+  { report }: DisplacementWatch,
 ): Promise<Displacement | undefined> {
   const { keeper, io } = member;
-  const ownNow = (): Sighting | undefined => sightingOf(keeper.standing, io.clock.wallMs());
-  for (const other of sightings) {
+  const ownNow = (): Observation | undefined => observationOf(keeper.status, io.clock.wallMs());
+  for (const other of observations) {
     const own = ownNow();
-    if (own && relate(own, other) === 'same') await keeper.learn(other.standing, own.wallMs - other.wallMs);
+    if (own && relate(own, other) === 'same') await keeper.learn(other.status, own.wallMs - other.wallMs);
   }
   let running: Displacement | undefined;
-  for (const rival of sightings) {
+  for (const foreign of observations) {
     const own = ownNow();
-    if (own === undefined || relate(own, rival) === 'same') continue;
-    if (await mustStop(member, { own, rival })) return { own, rival };
-    if (rival.standing.memberId !== 0n) running ??= { own, rival };
+    if (own === undefined || relate(own, foreign) === 'same') continue;
+    if (await mustStop(member, { own, foreign })) return { own, foreign };
+    if (foreign.status.memberId !== 0n) running ??= { own, foreign };
   }
   if (running !== undefined) report(describeContinuing(running));
   return undefined;
 }
 
 /** Only the earlier cluster judges between itself and a successor, so that the two cannot both continue. */
-async function mustStop({ keeper }: Member, { own, rival }: Displacement): Promise<boolean> {
-  const relation = relate(own, rival);
-  if (relation === 'predecessor') return rival.lineage.outlived.includes(generationOf(own));
+async function mustStop({ keeper }: Member, { own, foreign }: Displacement): Promise<boolean> {
+  const relation = relate(own, foreign);
+  if (relation === 'predecessor') return foreign.lineage.outlived.includes(generationOf(own));
   // Older data without a quorum serves nobody, and must not take the only working cluster down.
-  if (relation === 'older') return rival.standing.leader !== 0n;
-  if (relation !== 'successor' || own.lineage.outlived.includes(generationOf(rival))) return false;
-  const verdict = keeper.judge(rival.lineage.beganMs);
-  if (verdict === 'continue' && (await keeper.confirmQuorum())) await keeper.outlive(generationOf(rival));
+  if (relation === 'older') return foreign.status.leader !== 0n;
+  if (relation !== 'successor' || own.lineage.outlived.includes(generationOf(foreign))) return false;
+  const verdict = keeper.judge(foreign.lineage.beganMs);
+  if (verdict === 'continue' && (await keeper.confirmQuorum())) await keeper.outlive(generationOf(foreign));
   return verdict === 'stop';
 }

@@ -9,7 +9,7 @@ import { requireRecord } from '../../master/state/directory.ts';
 import { MASTER_REQUEST } from '../../master/state/limits.ts';
 import { memberResponds, onStore } from '../../master/state/store-client.ts';
 import { MASTER } from '../join-commands.ts';
-import type { Say, Update } from '../model.ts';
+import type { Print, Update } from '../model.ts';
 import { query } from '../program.ts';
 import { apiUrlsOf } from '../survey.ts';
 import { printedWait } from '../wait.ts';
@@ -17,10 +17,10 @@ import { printedWait } from '../wait.ts';
 const ADVICE = 'see sudo keelson status, or accept an outage with --wait-for-masters=false';
 
 /** Runs `work` under the masters' lock, which joins and rollouts take too. Errors: ExitError. */
-export async function inTurn(update: Update, say: Say, work: () => Promise<void>): Promise<void> {
+export async function underLock(update: Update, print: Print, work: () => Promise<void>): Promise<void> {
   if (!(await mustWait(update))) return work();
   await onStore(MASTER, 'cannot update this master', async (kv) => {
-    const lock = await waitFor(printedWait(say, update.timeoutMs, ADVICE), async () => {
+    const lock = await waitFor(printedWait(print, update.timeoutMs, ADVICE), async () => {
       // A master that is down may need the lock to return.
       const down = await findDown(kv);
       if (down !== undefined) return pending(down);
@@ -32,9 +32,9 @@ export async function inTurn(update: Update, say: Say, work: () => Promise<void>
 }
 
 /** Waits until all other masters are ready. Errors: ExitError. */
-export async function awaitMasters(update: Update, say: Say): Promise<void> {
+export async function awaitMasters(update: Update, print: Print): Promise<void> {
   if (!(await mustWait(update))) return;
-  await waitFor(printedWait(say, update.timeoutMs, ADVICE), async () => {
+  await waitFor(printedWait(print, update.timeoutMs, ADVICE), async () => {
     const down = await onStore(MASTER, 'the store', findDown);
     return down && pending(down);
   });

@@ -10,7 +10,7 @@ interface Observed {
 }
 
 /** Reports whether a member has forced a new cluster. It keeps its IDs then, but knows none of the other voters. */
-export async function hasSeceded(kv: KvClient, { status, listed, timeoutMs }: Observed): Promise<boolean> {
+export async function hasSplitOff(kv: KvClient, { status, listed, timeoutMs }: Observed): Promise<boolean> {
   const others = listed.filter(({ ID, isLearner }) => !isLearner && ID !== status.header?.memberId).map(({ ID }) => ID);
   if (others.length === 0 || status.leader === 0n || others.includes(status.leader)) return false;
   const own = await kv.memberList({ linearizable: false }, { timeoutMs }).catch(() => undefined);
