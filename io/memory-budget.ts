@@ -12,7 +12,10 @@ export interface ClientWait {
   cutOff(): void;
 }
 
-/** Where the memory of a claim comes from: the heap, the allocator's pool, or a mapping of its own. */
+/**
+ * Where a claim's memory comes from, which decides when the system gets it back. A `connection` lives on the heap. A
+ * `pooled` buffer stays with the allocator after it is freed. A `mapped` buffer, a large response, is returned at once.
+ */
 type Kind = 'connection' | 'pooled' | 'mapped';
 
 function kindOf(use: MemoryUse, bytes: number): Kind {
@@ -30,9 +33,16 @@ interface WaitingClaim {
 }
 
 /**
- * The memory that clients can make a member use. The member reports what it holds itself, and connections, requests
- * and responses claim from the rest before they allocate. A claim that does not fit waits or fails, and clients that
- * hold memory without progress are then cut off. Without a limit, every claim fits.
+ * The memory that clients can make a member use. The member reports what it holds itself, and the rest of the budget
+ * is the headroom. Connections, requests and responses claim from that before they allocate.
+ *
+ * A claim does not fit if
+ *  1. all claims together would exceed the headroom (`#fitsHeadroom`),
+ *  2. its use has filled its own part, which keeps room for the other uses (`#fitsOwnPart`), or
+ *  3. the measured process is too large although the claims are not, even after a collection (`#fitsProcess`).
+ *
+ * `Claim.take` then fails, and `Claim.reserve` waits for its turn. Meanwhile, clients that hold memory without progress
+ * are cut off. Without a limit, every claim fits. io/README.md has the figures.
  */
 export class MemoryBudget {
   readonly plan: MemoryPlan;
@@ -47,8 +57,8 @@ export class MemoryBudget {
   /** The number of claims that hold each shared buffer. */
   readonly #shared = new Map<Uint8Array, number>();
   #memberBytes = 0;
-  /** Claims up to this total fit without a check, since the process is far from every bound. */
-  #easyBytes: number;
+  /** Claims up to this total fit without a check. It is 0 unless the process is far from every bound. */
+  #uncheckedBytes: number;
   /** The part of the responses that is in mapped buffers. */
   #mappedBytes = 0;
   #nowMs = 0;
@@ -59,7 +69,7 @@ export class MemoryBudget {
   constructor(limitBytes?: number, process?: ProcessMemory) {
     this.plan = planMemory(limitBytes);
     this.#gauge = process && new MemoryGauge(process, this.plan.limitBytes);
-    this.#easyBytes = limitBytes === undefined ? Number.POSITIVE_INFINITY : 0;
+    this.#uncheckedBytes = limitBytes === undefined ? Number.POSITIVE_INFINITY : 0;
   }
 
   /** What the member leaves for claims. */
@@ -91,44 +101,57 @@ export class MemoryBudget {
   /** Reports whether a claim that holds `heldBytes` for this use could take `bytes` more now. */
   fits(use: MemoryUse, bytes: number, heldBytes = 0): boolean {
     const { connections, requests, responses } = this.used;
-    if (connections + requests + responses + bytes < this.#easyBytes) return true;
+    if (connections + requests + responses + bytes < this.#uncheckedBytes) return true;
     const kind = kindOf(use, use === 'responses' ? heldBytes + bytes : bytes);
-    if (!this.#fitsCounts(use, kind, bytes)) return false;
+    // Large claims leave a reserve, so that small calls such as a compaction or a deletion still get through.
+    const reserveBytes = bytes > LIMITS.smallBytes ? this.#ofLimit(LIMITS.reserveShare) : 0;
+    if (!this.#fitsHeadroom(bytes + reserveBytes) || !this.#fitsOwnPart(use, kind, reserveBytes)) return false;
     const gauge = this.#gauge;
     if (gauge === undefined) return true;
     gauge.expect(bytes);
     return this.#fitsProcess(gauge, kind, bytes) || (gauge.reclaim() && this.#fitsProcess(gauge, kind, bytes));
   }
 
-  #fitsCounts(use: MemoryUse, kind: Kind, bytes: number): boolean {
-    const { used, headroomBytes } = this;
-    const reserveBytes = bytes > LIMITS.smallBytes ? this.#share(LIMITS.reserveShare) : 0;
-    const callBytes = used.requests + used.responses;
-    if (used.connections + callBytes + bytes + reserveBytes > headroomBytes) return false;
-    if (kind === 'connection') return used.connections < LIMITS.connectionsPart * headroomBytes;
-    if (kind === 'mapped') return true;
-    const poolBytes = this.#share(LIMITS.poolShare) - reserveBytes;
-    if (use === 'responses' && used.responses - this.#mappedBytes >= LIMITS.responsesPart * poolBytes) return false;
-    return callBytes - this.#mappedBytes < poolBytes;
+  #fitsHeadroom(bytes: number): boolean {
+    const { connections, requests, responses } = this.used;
+    return connections + requests + responses + bytes <= this.headroomBytes;
   }
 
-  /** Checks what the counts miss. Whatever is measured, a few connections and small calls fit, for a recovery. */
+  /** Reports whether the part for this kind of claim has any room left. The last claim may exceed it. */
+  #fitsOwnPart(use: MemoryUse, kind: Kind, reserveBytes: number): boolean {
+    if (kind === 'connection') return this.used.connections < LIMITS.connectionsPart * this.headroomBytes;
+    if (kind === 'mapped') return true;
+    const poolBytes = this.#ofLimit(LIMITS.poolShare) - reserveBytes;
+    const pooledResponseBytes = this.used.responses - this.#mappedBytes;
+    if (use === 'responses' && pooledResponseBytes >= LIMITS.responsesPart * poolBytes) return false;
+    return this.#pooledBytes < poolBytes;
+  }
+
+  /** The claimed bytes of all requests, and of the responses that are not mapped. */
+  get #pooledBytes(): number {
+    return this.used.requests + this.used.responses - this.#mappedBytes;
+  }
+
+  /**
+   * Reports whether a claim fits by the measurements of the process, which include memory that has no claim. A few
+   * connections and small calls always fit, so that an operator can still free memory.
+   */
   #fitsProcess(gauge: MemoryGauge, kind: Kind, bytes: number): boolean {
-    const { connections, requests, responses } = this.used;
-    if (kind === 'connection' && connections + bytes <= this.#share(LIMITS.leastConnectionsShare)) return true;
     if (kind === 'pooled') {
-      const isInReserve = requests + responses - this.#mappedBytes < this.#share(LIMITS.reserveShare);
-      return (bytes <= LIMITS.smallBytes && isInReserve) || !this.#isPoolFull(gauge);
+      const isInReserve = bytes <= LIMITS.smallBytes && this.#pooledBytes < this.#ofLimit(LIMITS.reserveShare);
+      return isInReserve || !this.#isPoolFull(gauge);
     }
-    return gauge.residentBytes + gauge.promisedBytes + bytes <= this.#share(LIMITS.residentShare[kind]);
+    if (kind === 'connection' && this.used.connections + bytes <= this.#ofLimit(LIMITS.leastConnectionsShare))
+      return true;
+    return gauge.residentBytes + gauge.promisedBytes + bytes <= this.#ofLimit(LIMITS.residentShare[kind]);
   }
 
   /** Reports whether the pool is full of memory, claimed or not: outboxes, socket queues, buffers that views retain. */
   #isPoolFull({ allocatedBytes }: MemoryGauge): boolean {
     // Deleted values can stay in memory for a while, which is harmless in a store that has shrunk by as much.
-    if (allocatedBytes - this.#mappedBytes < this.#share(LIMITS.harmlessShare)) return false;
+    if (allocatedBytes - this.#mappedBytes < this.#ofLimit(LIMITS.harmlessShare)) return false;
     const otherBytes = this.#memberBytes + this.#mappedBytes + this.used.connections;
-    return allocatedBytes - otherBytes > this.#share(LIMITS.poolShare + LIMITS.uncountedShare);
+    return allocatedBytes - otherBytes > this.#ofLimit(LIMITS.poolShare + LIMITS.uncountedShare);
   }
 
   /** Records that a claim has failed. */
@@ -150,8 +173,8 @@ export class MemoryBudget {
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
     this.#gauge?.tick();
-    const isFarBelow = Math.max(this.#memberBytes, this.#gauge?.residentBytes ?? 0) < this.#share(LIMITS.idleShare);
-    this.#easyBytes = isFarBelow ? this.#share(LIMITS.stepShare) : 0;
+    const isFarBelow = Math.max(this.#memberBytes, this.#gauge?.residentBytes ?? 0) < this.#ofLimit(LIMITS.idleShare);
+    this.#uncheckedBytes = isFarBelow ? this.#ofLimit(LIMITS.stepShare) : 0;
     const isShort =
       this.#waiting.size > 0 ||
       nowMs < this.#shortUntilMs ||
@@ -166,8 +189,9 @@ export class MemoryBudget {
     }
   }
 
-  // The interface for claims.
+  // The remaining public methods are for `Claim` only.
 
+  /** Records that a claim's bytes for one use have changed, and serves waiting claims after a large release. */
   change(use: MemoryUse, fromBytes: number, toBytes: number): void {
     const bytes = toBytes - fromBytes;
     this.used[use] += bytes;
@@ -189,8 +213,9 @@ export class MemoryBudget {
     else if (before + change === 0) this.change('responses', buffer.length, 0);
   }
 
+  /** Queues a claim until it fits. Errors: RESPONSE_TOO_LARGE if it never can; TOO_MANY_REQUESTS. */
   wait(claim: Claim, use: MemoryUse, bytes: number): Promise<void> {
-    const isTooLarge = use === 'responses' && bytes > this.headroomBytes - this.#share(LIMITS.reserveShare);
+    const isTooLarge = use === 'responses' && bytes > this.headroomBytes - this.#ofLimit(LIMITS.reserveShare);
     if (isTooLarge || this.#waiting.size >= LIMITS.maxWaiting) {
       this.rejected();
       return Promise.reject(new StoreError(isTooLarge ? 'RESPONSE_TOO_LARGE' : 'TOO_MANY_REQUESTS'));
@@ -208,7 +233,8 @@ export class MemoryBudget {
     }
   }
 
-  #share(share: number): number {
+  /** Returns a share of the memory limit, in bytes. */
+  #ofLimit(share: number): number {
     return share * this.plan.limitBytes;
   }
 
@@ -275,7 +301,7 @@ export class Claim implements MemoryClaim {
     this.add(use, bytes - this.#held[use]);
   }
 
-  /** Like `set`, for a change. */
+  /** Changes the claimed bytes by `bytes`, whatever the budget has left. */
   add(use: MemoryUse, bytes: number): void {
     if (this.#isClosed || bytes === 0) return;
     const before = this.#held[use];
