@@ -343,7 +343,10 @@ export function makeSlowness({ member, events, proposals, reads, disk, replica }
   });
 }
 
-/** Without pre-vote an early election could disrupt a leader, so it is then allowed only while founding a cluster. */
+/**
+ * Creates the component that calls an early election at the start, if that is safe. Without pre-vote, such an election
+ * could disrupt a leader, so it is then allowed only while founding a cluster.
+ */
 export function makeStartElection(context: MemberContext): StartElection | undefined {
   const { member, opened } = context;
   const { isFounding } = opened;

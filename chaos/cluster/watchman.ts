@@ -26,7 +26,7 @@ export class Watchman {
     let lastPrinted = { atMs: performance.now(), operations: 0 };
     while (!until.aborted) {
       const fromMs = performance.now();
-      const looks = await cluster.polled();
+      const looks = await cluster.pollMembers();
       this.#noteLeader(looks);
       const sample = this.#sampleOf(looks);
       journal.samples.push(sample);

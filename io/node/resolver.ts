@@ -20,7 +20,10 @@ export const systemResolver: Resolver = {
   addressesOf: (name) => lookups.current(name).catch(() => []),
 };
 
-/** The option `lookup` of a socket whose peer proves its identity, so that an outdated address does no harm. */
+/**
+ * Resolves a peer's name for a socket, and falls back on its last known addresses. An outdated address does no harm,
+ * because the peer proves its identity.
+ */
 export const lookUpPeer: LookupFunction = (name, { all }, done) => {
   lookups.currentOrLast(name).then(
     (addresses) => {
@@ -39,7 +42,10 @@ async function lookUpAddresses(name: string): Promise<readonly string[]> {
   return found.map(({ address }) => address);
 }
 
-/** The C library knows all sources of names, but returns only one. In DNS, a Pod has a name for each of its Services. */
+/**
+ * Returns the names of an address, from both the C library and DNS. The C library knows all sources of names, but
+ * returns only one. In DNS, a Pod has a name for each of its Services.
+ */
 async function lookUpNames(address: string): Promise<readonly string[]> {
   const names = await Promise.all([
     lookupService(address, 0).then(({ hostname }) => [hostname], noneIfUnknown),

@@ -32,7 +32,7 @@ export async function fetchRevisions(
   return values;
 }
 
-/** A row of unknown size counts as `largestBytes`. */
+/** Returns the index at which one fetch that begins at `start` ends. A row of unknown size counts as `largestBytes`. */
 function endOfPiece(revisions: readonly RevisionPair[], start: number, largestBytes: number): number {
   const last = Math.min(revisions.length, start + MEMORY_LIMITS.fetchRows);
   let end = start;

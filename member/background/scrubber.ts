@@ -99,7 +99,10 @@ export class Scrubber {
     }
   }
 
-  /** CLOSED means that another backend is current by the next tick. The backend itself reports CORRUPT. */
+  /**
+   * Stops scrubbing after an error, and reports it. CLOSED is ignored, because another backend is current by the next
+   * tick. CORRUPT is not reported here, because the backend does that.
+   */
   #onError(error: unknown): void {
     if (error instanceof DiskError && error.code === 'CLOSED') return;
     this.#stopped = true;

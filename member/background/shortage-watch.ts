@@ -95,7 +95,8 @@ export class ShortageWatch {
     const memory = machine().memory();
     const { history, leases, auth } = memory;
     budget.setMemberBytes(indexBytesOf(memory) + memory.values + memory.spare + otherBytes());
-    // Connections last, so beyond half of what is kept for calls they count as state.
+    // Connections may use half of the memory that is reserved for calls. Unlike calls, they do not release it soon, so
+    // anything above that half counts as state, and leaves less for keys.
     const connections = Math.max(0, budget.used.connections - Math.round(callBytes / 2));
     const keys = memory.keys + secondIndexBytes(memory, machine().size().liveBytes);
     const isStateLow = this.#check('state', nowMs, {
@@ -125,7 +126,10 @@ export class ShortageWatch {
     return isLow;
   }
 
-  /** A shortage begins below `minBytes`, and ends at twice as much. */
+  /**
+   * Begins or ends the shortage of a meter, and reports the change. It begins when less than `minBytes` is free, and
+   * ends when twice as much is.
+   */
   #update(
     meter: Meter,
     { freeBytes, minBytes }: { readonly freeBytes: number; readonly minBytes: number },

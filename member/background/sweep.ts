@@ -80,7 +80,10 @@ export class Sweep {
     return lackedBytes;
   }
 
-  /** The live rows of an extent are written once by the reclaim, and once before that if they share a pack with a dead one. */
+  /**
+   * Returns the dead rows of a range, and the disk space that reclaiming them needs. The reclaim writes each live row
+   * once, and one that shares a pack with a dead row twice.
+   */
   async #measure(range: Range): Promise<{ readonly deadRows: number; readonly neededBytes: number }> {
     let [deadRows, keptBytes] = [0, 0];
     await this.#scan(range, async (rows) => {

@@ -122,8 +122,8 @@ export class LocalCluster implements ClusterClient {
   }
 
   /**
-   * Always fails, because no older version could read the data. The errors and their order follow etcd's downgrade_cmd
-   * and version manager.
+   * Rejects every downgrade, because no older version could read the data. The errors and their order follow etcd's
+   * downgrade_cmd and version manager.
    */
   async downgrade({ action, version }: DowngradeRequest): Promise<DowngradeResponse> {
     this.#assertVoter();

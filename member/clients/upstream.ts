@@ -118,7 +118,10 @@ export class Upstream {
   }
 }
 
-/** A write that the fence rejected had no effect, so it can be repeated. */
+/**
+ * Returns undefined for the error of etcd's fence, and throws any other. Such a write had no effect, so it can be
+ * repeated.
+ */
 function unlessFenced(error: unknown): undefined {
   if (error instanceof StoreError && error.code === 'CORRUPT') return undefined;
   throw error;

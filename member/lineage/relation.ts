@@ -58,7 +58,10 @@ const lists = ({ status }: Observation, other: Observation): boolean =>
 const originOf = ({ clusterId, founders }: PeerStatus): bigint =>
   founders.reduce((id, { directory }) => id ^ directory, clusterId);
 
-/** A member that has joined with a release before founding records knows no founders, but is not one of them either. */
+/**
+ * Reports whether two members descend from the same founding. A member that joined before founders were recorded knows
+ * none; it matches any cluster with the same ID that does not list it as a founder.
+ */
 function hasSameOrigin(a: PeerStatus, b: PeerStatus): boolean {
   const hasJoined = (joiner: PeerStatus, { founders }: PeerStatus): boolean =>
     joiner.founders.length === 0 && founders.every(({ member }) => member !== memberIdOf(joiner));

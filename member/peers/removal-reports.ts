@@ -102,7 +102,10 @@ export class RemovalReports {
     return voters.length > 0 && voteResult(conf, rejections) !== 'lost';
   }
 
-  /** A cluster that was running continues, also after later restarts. One that was down or split does not resume. */
+  /**
+   * Reports whether this cluster continues although a peer has forced a new one. It continues if it was running at that
+   * time, also after later restarts. If it was down or had no quorum, it does not.
+   */
   async #continuesBeside(peer: MemberId, { id, beganMs }: Fork): Promise<boolean> {
     const member = this.#member;
     const { io, config, times } = member;

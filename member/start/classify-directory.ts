@@ -63,7 +63,10 @@ async function hasMember(disk: Disk, { dataDir, walDir }: Places, entries: reado
   return walDir !== undefined && has('WAL_DIR') && (await walExists(disk, walDir));
 }
 
-/** A damaged record is reported when the member opens it. */
+/**
+ * Reports whether the directory has a founding record whose founding has not happened. A damaged record counts as none
+ * here, and is reported when the member opens it.
+ */
 async function isUnfounded(disk: Disk, dataDir: string): Promise<boolean> {
   const record = await readFounding(disk, dataDir).catch((error: unknown) => {
     if (error instanceof StoreError) return undefined;

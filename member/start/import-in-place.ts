@@ -78,7 +78,10 @@ export async function assertEtcdUnchanged({ dataDir }: MemberConfig, { disk }: M
   );
 }
 
-/** The members' files may differ in their pages, although one snapshot was restored into all. */
+/**
+ * Returns a digest of the rows in etcd's database. It ignores the pages, which may differ between members although one
+ * snapshot was restored into all.
+ */
 async function digestOfRows(reader: BoltReader, onBytes: (bytes: number) => void): Promise<string> {
   const hash = createHash('sha256');
   for await (const rows of importRows(reader, UNCHANGED))

@@ -141,7 +141,10 @@ function servingTls(settings: ApiServerSettings, pki: Pki): () => ServingTls & {
   };
 }
 
-/** Test environments of kube-apiserver put apiserver.crt and apiserver.key into --cert-dir. */
+/**
+ * Returns the key pair apiserver.crt and apiserver.key in --cert-dir, unless it is absent or has expired. Test
+ * environments of kube-apiserver put it there.
+ */
 function servingFromCertDir({ certDir }: ApiServerSettings): KeyPair | undefined {
   const files = ['apiserver.crt', 'apiserver.key'].map((name) => join(certDir, name));
   if (!files.every((file) => existsSync(file))) return undefined;

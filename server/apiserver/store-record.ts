@@ -41,7 +41,7 @@ export async function recordedStores(kv: KvClient, call: CallOptions): Promise<r
   return stores;
 }
 
-/** A value that is not a record counts as none. */
+/** Returns the stores in a record, or none if the value is malformed. */
 function parsed(value: Uint8Array): readonly RecordedStore[] {
   try {
     return (JSON.parse(utf8Text(value)) as readonly RecordedStore[]).map(({ endpoints, resources }) => ({

@@ -22,7 +22,10 @@ export async function takeEtcdData(config: MemberConfig, io: MemberIo, logger: L
   );
 }
 
-/** Only the locks of etcd's log are visible from another container. Errors: INTERNAL with a message for the operator. */
+/**
+ * Fails if a process has locked etcd's database or log. From another container, only the locks of the log are visible.
+ * Errors: INTERNAL with a message for the operator.
+ */
 export async function assertEtcdStopped(dataDir: string): Promise<void> {
   const log = join(dataDir, ETCD_FOLDER, 'wal');
   const segments = await readdir(log).catch(() => []);

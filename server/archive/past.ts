@@ -106,7 +106,10 @@ async function load(
   return spanOf(await changesByKey(backend, signal), times, { from: base.revision, to: last.revision });
 }
 
-/** The replay shares its thread with the API server, and in `keelson server` with the member. */
+/**
+ * Lets other work run, and throws if the signal has aborted. The replay shares its thread with the API server, and in
+ * `keelson server` with the member.
+ */
 async function giveWay(signal: AbortSignal): Promise<void> {
   await nodeClock.turn();
   signal.throwIfAborted();

@@ -138,7 +138,10 @@ async function previewStart(
   }
 }
 
-/** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */
+/**
+ * Checks that the cluster that wrote the archive has stopped. Two clusters with the same keys and nodes would work
+ * against each other, so a master does not start beside its source.
+ */
 async function checkSource(
   archive: Archive,
   { startsMaster = false, layout }: BackupRestoreSettings & { readonly layout: CertDirectory['layout'] | undefined },

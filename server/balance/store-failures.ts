@@ -45,7 +45,10 @@ export class StoreFailures {
     return covered.length > 0 && this.#flaps();
   }
 
-  /** A server whose network comes and goes passes every other check, but loses its clients' writes. */
+  /**
+   * Reports whether this server alone has lost the store more than once recently. A server whose network comes and goes
+   * passes every other check, but loses its clients' writes.
+   */
   #flaps(): boolean {
     return this.#recent.filter(({ isAlone }) => isAlone).length > 1;
   }

@@ -42,7 +42,10 @@ const failedPaths = (trials: readonly Trial[], kind: Probe['kind']): readonly Fa
     ),
   );
 
-/** One broken node fails calls on all others. So this blames the nodes on most failed paths, until none is left. */
+/**
+ * Blames the nodes that are on the most failed paths, until every path has a blamed node. One broken node fails calls
+ * on all others, so a failed call alone proves nothing about its node.
+ */
 function cover(paths: readonly FailedPath[], kind: CauseKind, blame = new Map<string, Cause>()): Blame {
   const open = paths.filter(({ ends }) => !ends.some((name) => blame.has(name)));
   if (open.length === 0) return blame;
@@ -112,7 +115,10 @@ function serverFaultOf({ node }: Trial, probe: ProbeResult, faults: NodeFaults):
 const isWrongAnswer = ({ error = '' }: ProbeResult): boolean =>
   /NXDOMAIN|SERVFAIL|REFUSED|No answer|^Address/.test(error);
 
-/** CoreDNS stays ready without the API, but does not learn of the check's Service. */
+/**
+ * Reports whether a probe asked a DNS server that cannot reach the API. CoreDNS then stays ready, but does not learn of
+ * the check's Service.
+ */
 const mayBeStale = ({ kind, node = '' }: Probe, { cutFromApi }: NodeFaults): boolean =>
   kind === 'dns-server' && cutFromApi.has(node);
 

@@ -83,7 +83,7 @@ export class Experiment {
     return pullPolicy === 'Always' ? this.#startServer(trial, 'Never') : undefined;
   }
 
-  /** CoreDNS starts at the same time as the first node. */
+  /** Returns the state of CoreDNS, and waits while it starts. It starts at the same time as the first node. */
   async #awaitDns({ nodes }: Observations): Promise<Dns> {
     const idleMs = createIdleTimer(nodeClock);
     const settled = await this.#poll(this.#options.timeoutMs, async () => {
@@ -105,7 +105,10 @@ export class Experiment {
       trial.start = { stage, error: error ?? (stage === 'running' ? 'the Pod has not reported its calls' : undefined) };
   }
 
-  /** A blocked port holds its connection, so some are left for the other requests. */
+  /**
+   * Reads each server's log through the API, and records whether that works. It reads only a few at a time, because a
+   * blocked port holds its connection, and other requests need some.
+   */
   #readLogs(servers: readonly Server[]): Promise<void> {
     const timeoutMs = Math.max(this.#patienceMs, 1000 * CHECK_LIMITS.callSeconds);
     return forEachBounded(servers, CHECK_LIMITS.concurrency, async ({ trial, path }) => {

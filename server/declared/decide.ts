@@ -94,7 +94,10 @@ export function decide(state: StartState): Decision {
   return begin(state);
 }
 
-/** If every declared member is empty or has unusable data, no quorum can come from them. */
+/**
+ * Returns advice if every declared member is empty or has unusable data, so that no quorum can come from them;
+ * otherwise ''.
+ */
 function adviseIfNoneIsLeft({ config, directory, peers }: StartState): string {
   if (peers.some(({ status }) => status === undefined || status.memberId !== 0n || status.displacedId !== 0n))
     return '';
@@ -114,7 +117,10 @@ function isExpected({ config, peers }: StartState, ownDirectory: bigint | undefi
   });
 }
 
-/** A cluster takes one learner at a time, and a member must not strengthen the one of two that is about to stop. */
+/**
+ * Decides to join, or to wait while another learner joins or two clusters serve. One of two clusters is about to stop,
+ * and a new member must not strengthen it.
+ */
 function joinUnlessBusy({ config, peers }: StartState, quorum: Quorum): Decision {
   const chosen = peers.find(({ url }) => url === quorum.url);
   const foreignPeers = peers.filter(

@@ -30,7 +30,7 @@ export async function waitWhileDisplaced(found: Displacement, options: Displaced
   const lock = await lockDirectories(io.disk, config);
   let closeListener: (() => Promise<void>) | undefined;
   try {
-    // Release 0.6.0 leaves the record in place when it joins under a new ID.
+    // A record of another member ID is outdated: release 0.6.0 does not delete it when it joins under a new ID.
     const identity = await readIdentity(io.disk, config).catch(() => undefined);
     if (identity !== undefined && identity.memberId !== own.status.memberId)
       return await dropDisplacement(io.disk, config.dataDir);

@@ -62,7 +62,10 @@ async function judgeAll(
   return undefined;
 }
 
-/** Only the earlier cluster judges between itself and a successor, so that the two cannot both continue. */
+/**
+ * Reports whether this member must stop because of a member of another cluster. Only the earlier cluster judges between
+ * itself and a successor, so that the two cannot both continue.
+ */
 async function mustStop({ keeper }: Member, { own, foreign }: Displacement): Promise<boolean> {
   const relation = relate(own, foreign);
   if (relation === 'predecessor') return foreign.lineage.outlived.includes(generationOf(own));

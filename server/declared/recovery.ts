@@ -53,7 +53,10 @@ export async function awaitRecovery(member: Member, { declaration, advise }: Rec
   return false;
 }
 
-/** A declared voter that does not respond is expected back. One whose data is damaged or replaced can never vote. */
+/**
+ * Reports whether enough voters may return for a quorum. A declared voter that does not respond is expected back. One
+ * whose data is damaged or replaced can never vote.
+ */
 function mayRegainQuorum({ own, declared, undeclared }: Outage): boolean {
   const { members, memberId } = own.status;
   const mayVote = (peer: Peer): boolean =>

@@ -99,7 +99,10 @@ class Shrink {
     return { obstacle, patienceMs: isForced && quorum === undefined ? DECLARED_LIMITS.connectivityMs : undefined };
   }
 
-  /** A member that stays and is silent does not matter if all that leave are known to be stopped. */
+  /**
+   * Decides how to continue when no remaining member reports a cluster. One that does not respond is no obstacle if all
+   * that leave are known to be stopped.
+   */
   #withoutCluster(kept: readonly Peer[]): Progress {
     const details = kept.map(({ name, failure }) => `${name}: ${failure ?? 'it waits to start'}`).join('; ');
     const cannotAsk = `cannot ask the members (${details})`;

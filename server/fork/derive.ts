@@ -14,7 +14,10 @@ export function impliedBy(object: KubeObject): readonly KubeObject[] {
   return all.filter(({ metadata }) => metadata?.name);
 }
 
-/** Admission has copied the values of the classes into the Pod. */
+/**
+ * Derives the PriorityClass, RuntimeClass and ServiceAccount that a Pod refers to. Admission has copied the values of
+ * the classes into the Pod.
+ */
 function ofPod({ metadata: { namespace }, spec }: Pod): readonly KubeObject[] {
   const { priorityClassName, priority = 0, preemptionPolicy, runtimeClassName, overhead, serviceAccountName } = spec;
   return [

@@ -78,7 +78,10 @@ export async function settledRevision(idleRevision: () => Promise<number>): Prom
 
 const ROOT_CA = /^\/registry\/configmaps\/[^/]+\/kube-root-ca\.crt$/;
 
-/** A controller would do this after the load, and fill `keelson diff` with one change for each namespace. */
+/**
+ * Returns a kube-root-ca.crt ConfigMap with the fork's CA. Otherwise a controller would change it after the load, and
+ * fill `keelson diff` with one change for each namespace.
+ */
 const withCa = (json: Buffer, caPem: string): Buffer =>
   encodeStored({ ...JSON.parse(json.toString()), data: { 'ca.crt': caPem } });
 

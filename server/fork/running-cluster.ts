@@ -46,7 +46,9 @@ export async function readRunningCluster({ apiServers, identity }: KubeContext, 
   }
 }
 
-/** With --emulated-version, a server serves an older release than that of its program. */
+/**
+ * Returns the release that a server serves, from its /version. With --emulated-version, that is older than its program.
+ */
 function releaseIn(version: Json): string {
   const minor = textAt(version, 'emulationMinor');
   return minor === '' ? textAt(version, 'gitVersion') : `1.${minor}`;

@@ -61,7 +61,10 @@ export async function readFork(given: Given, local: Partial<CheckOptions> = {}):
   return builder.finish();
 }
 
-/** A file is never taken for a kubeconfig, because that can name a program to run. */
+/**
+ * Reads a saved fork or a snapshot into the builder. The file is never read as a kubeconfig, because that can name a
+ * program to run.
+ */
 async function readFile(flags: SourceFlags, builder: ImageBuilder, local: Partial<CheckOptions>): Promise<void> {
   const path = flags.get('file');
   try {

@@ -49,7 +49,7 @@ export class Survey {
     if (scheduler !== '' && scheduler !== 'default-scheduler') this.#miss('schedulers', scheduler);
   }
 
-  /** `stated` is the release that the source itself reports. */
+  /** Returns the result of the survey. `stated` is the release that the source itself reports. */
   conclude(stated: string | undefined) {
     const minor = minorIn(stated) ?? this.#kubeadmMinor ?? (this.#kubeletMinor || undefined);
     const sourceRelease = minor === undefined ? undefined : `1.${minor}`;
@@ -114,7 +114,10 @@ export class Survey {
 
 const MAX_HOST_BITS = 20n;
 
-/** A node's position decides the addresses of its new Pods, so simulated nodes keep the positions that they had. */
+/**
+ * Returns the sort key of a node. A node's position decides the addresses of its new Pods, so simulated nodes keep the
+ * positions that they had.
+ */
 const rankOf = (hostIP = ''): number => Number((isSimulatedAddress(hostIP) && parseIp(hostIP)?.value) || 2 ** 32);
 
 /** Returns 34 for `v1.34.2-eks-1`. */

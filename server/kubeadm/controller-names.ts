@@ -1,7 +1,10 @@
 import { SWITCHABLE_CONTROLLERS } from '../../config/apiserver/options.ts';
 import { WORKLOADS } from '../../workloads/names.ts';
 
-/** Kubernetes has two names for most controllers. They, and Keelson's, mostly differ only in dashes and this suffix. */
+/**
+ * Returns a controller's name without dashes and the suffix -controller. Kubernetes' two names for a controller, and
+ * Keelson's name, mostly differ only in those.
+ */
 const keyOf = (name: string): string => name.replace(/-controller$/, '').replaceAll('-', '');
 
 /** Keelson's controllers by `keyOf` their other names. */

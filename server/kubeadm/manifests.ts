@@ -100,7 +100,7 @@ function withEtcdSources(manifest: Manifest): Manifest {
   return { ...manifest, flags: new Map(flags), variables };
 }
 
-/** A key that a member's reader leaves out gets the value `set`. */
+/** Returns the settings in etcd's configuration file. A key that a member does not read gets the value `set`. */
 function readEtcdFile(path: string, { toHost }: Manifest): readonly (readonly [name: string, text: string])[] {
   const unknown = readYamlSettings(path, Object.keys(YAML_SECTIONS))
     .settings.map(({ keys: [key = '', part] }) => (part ? (YAML_SECTIONS[key]?.[part] ?? `${key}.${part}`) : key))

@@ -111,7 +111,10 @@ export async function withOlderRevisions<T>(kv: KvClient, reader: OlderReader, s
   }
 }
 
-/** An unreadable revision must not prevent the way back. */
+/**
+ * Reads a ControllerRevision, or prints a warning and returns undefined. An unreadable one must not prevent the return
+ * to kubeadm.
+ */
 async function readRevision(
   stored: KeyValue,
   reader: OlderReader,

@@ -64,7 +64,10 @@ async function serve(assignment: Assignment, components: Components): Promise<vo
   await serveAssignment(assignment, { host: servingHost, kv, logger, components, report, start, enforcement: worker });
 }
 
-/** The API server reads the returned object for each connection, so it uses a renewed certificate. */
+/**
+ * Returns the settings for calls to kubelets, and updates the certificate in them when its files change. The API server
+ * reads the returned object for each connection.
+ */
 function followKubeletCertificate(
   given: ApiServerSettings['kubelets'],
   { pki, logger }: { readonly pki: string; readonly logger: Logger },

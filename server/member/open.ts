@@ -157,7 +157,10 @@ async function rebuildText(error: WalError, { config, clientTls }: MemberOptions
   return `${error.finding}. This is the only member of its cluster, so no other has its data. Keep ${config.dataDir}, and restore a backup into an empty directory (keelson snapshot restore, keelson backup restore, or --restore-to). If you have just added members, instead start them, name them in --initial-cluster, and try again`;
 }
 
-/** The stored members decide, because --initial-cluster may be outdated. They may lack the latest additions. */
+/**
+ * Reports whether the data directory belongs to a cluster of one member. The stored members decide, because
+ * --initial-cluster may be outdated. They may lack the latest additions.
+ */
 async function isSoleMember(config: MemberConfig, io: MemberIo): Promise<boolean> {
   const lock = await lockDirectories(io.disk, config);
   const count = countStoredRows(io, config.dataDir, { space: 'member', limit: 2 });

@@ -6,5 +6,5 @@ export const STARTED = channel('keelson:started');
 /** Reports that this process has run its startup code, which is therefore worth caching (`code-cache.ts`). */
 export const noteStarted = (): void => STARTED.publish({ isLast: false });
 
-/** The same for a process that is about to be killed. */
+/** Reports what `noteStarted` does, for a process that is about to be killed. */
 export const noteFinished = (): void => STARTED.publish({ isLast: true });

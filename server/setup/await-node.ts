@@ -74,7 +74,10 @@ async function awaitReadiness({ name, role }: Machine, print: Print): Promise<'r
   return lacksPlugin ? 'no-network' : 'ready';
 }
 
-/** A network plugin usually fails without kube-proxy, so that comes first. */
+/**
+ * Describes a critical Pod that is not ready, if there is one. It prefers kube-proxy, without which a network plugin
+ * usually fails.
+ */
 async function findAwaitedPod(pods: readonly Pod[], role: Role): Promise<string | undefined> {
   const awaited = pods.filter((each) => isCritical(each) && !isReady(each));
   const pod = awaited.find(isKubeProxy) ?? awaited[0];
@@ -86,7 +89,7 @@ async function findAwaitedPod(pods: readonly Pod[], role: Role): Promise<string 
   return describeAwaitedPod(pod, findPodError(pod) ?? findLoggedError(pod, await readJournal()));
 }
 
-/** A master acts as the administrator, and a worker node as its kubelet. */
+/** Runs `work` with a client of the API: on a master as the administrator, and on a worker node as its kubelet. */
 async function withApi<T>(role: Role, work: (api: CheckApi) => Promise<T>): Promise<T> {
   const api = role === 'master' ? connectAsAdministrator() : connectAsKubelet();
   return work(api).finally(() => api.close());

@@ -36,7 +36,9 @@ export const checkMachine = (state: SetupState, missingPackages: MissingPackages
     ...checkPrograms(state, missingPackages),
   ]);
 
-/** A kubelet does not start if nothing is left for Pods. */
+/**
+ * Returns a conflict if the reserved memory leaves Pods less than a tenth. A kubelet does not start if nothing is left.
+ */
 export function checkReservation(state: SetupState): readonly Finding[] {
   const totalMib = Math.floor(state.facts.memoryBytes / MIB);
   const text = `--reserved-memory must leave Pods at least a tenth of this machine's ${totalMib} MiB`;
@@ -134,7 +136,7 @@ function overlaps(...texts: readonly [string, string]): boolean {
   return one !== undefined && other !== undefined && (contains(one, other.address) || contains(other, one.address));
 }
 
-/** A configuration of the user's is kept, so it must work for Kubernetes. */
+/** Checks that the user's own configuration of containerd, which setup keeps, works for Kubernetes. */
 export function checkContainerd(facts: Facts): readonly Finding[] {
   if (isWritable(facts, FILES.containerd)) return [];
   const { config } = facts.containerd;

@@ -59,8 +59,8 @@ function configOf({ containerd: { dropIns } }: Facts, version: Version): FileSpe
 }
 
 /**
- * containerd 2.3 migrates each older drop-in, and rejects a newer one. 2.0 to 2.2 migrate only the merged files, and
- * would lose the runtimes of an older drop-in.
+ * Returns the format version for containerd's configuration. containerd 2.3 migrates each older drop-in, and rejects a
+ * newer one. 2.0 to 2.2 migrate only the merged files, and would lose the runtimes of an older drop-in.
  */
 function formatOf(version: Version, dropIns: string): number {
   const newest = newestFormatOf(version);
@@ -77,7 +77,10 @@ export function newestFormatOf(version: Version): number {
 export const formatsIn = (text: string): readonly number[] =>
   (text.match(/(?<=^ *version *= *)\d+/gm) ?? []).map(Number);
 
-/** A node that has pulled its images without a proxy gets none later. The URLs may contain a password. */
+/**
+ * Returns the file with containerd's proxy variables, if it needs one. A node that has pulled its images without a
+ * proxy gets none later. The file is private, because the URLs may contain a password.
+ */
 function proxyFile({ facts, cluster }: SetupState): readonly FileSpec[] {
   const { NO_PROXY = '', ...proxies } = facts.proxy;
   const isWanted = FILES.proxy in facts.hashes || (!facts.isNode && !facts.containerd.hasProxy);

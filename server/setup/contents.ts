@@ -55,7 +55,10 @@ export const balancerConfig = ({ apiUrls }: ClusterView): FileSpec =>
 
 export const MODULES = publicFile(FILES.modules, ['overlay', 'br_netfilter']);
 
-/** IPv6 forwarding stops the autoconfiguration of addresses, so only a cluster that needs it gets it. */
+/**
+ * Returns the file with the kernel settings for Pod networking. IPv6 forwarding stops the autoconfiguration of
+ * addresses, so only a cluster that needs it gets it.
+ */
 export function sysctlConfig({ ranges }: ClusterView): FileSpec {
   const ipv6 = when(ranges.join().includes(':'), 'net.ipv6.conf.all.forwarding', 'net.bridge.bridge-nf-call-ip6tables');
   const lines = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', ...ipv6].map((name) => `${name} = 1`);

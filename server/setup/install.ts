@@ -61,7 +61,10 @@ export function sourceSteps(state: SetupState): readonly Step[] {
   ];
 }
 
-/** The newest repositories are the likeliest to have a renewed key, including those that this version does not know. */
+/**
+ * Returns the step that fetches the signing key of Kubernetes' packages. It also tries the repositories of later
+ * releases, even unknown ones, which are the likeliest to have a renewed key.
+ */
 function keyStep(source: Source, release: Release): Step {
   const keyOf = (each: string): string => `${urlOf(source, packagesOf(each))}/deb/Release.key`;
   const newest = Math.max(...RELEASES.map(minorOf)) + SETUP_LIMITS.laterReleases;
@@ -128,7 +131,7 @@ function placeContainerd(state: SetupState): readonly Step[] {
   ];
 }
 
-/** Running containers use runc for each probe, so it is replaced in one step. */
+/** Returns the steps that install runc. Running containers use it for each probe, so one rename replaces it. */
 function placeRunc(state: SetupState): readonly Step[] {
   const { path } = filesOf('runc', state);
   return [
@@ -140,7 +143,10 @@ function placeRunc(state: SetupState): readonly Step[] {
   ];
 }
 
-/** The packages are held, because a node is drained before its kubelet is upgraded. */
+/**
+ * Returns the steps that install or only download Kubernetes' packages. They are held, because a node must be drained
+ * before its kubelet is upgraded.
+ */
 function kubernetesSteps(
   { facts, request }: SetupState,
   { onlyDownloads }: { onlyDownloads: boolean },

@@ -20,7 +20,10 @@ export const masterTaintsOf = ({ role, isSchedulable }: Request) =>
     effect: 'NoSchedule',
   } as const);
 
-/** A cloud's load balancers skip a master that runs no applications. */
+/**
+ * Returns the labels of a master's Node. One of them makes a cloud's load balancers skip a master that runs no
+ * applications.
+ */
 export function masterLabelsOf({ registration, isSchedulable }: Request): Texts {
   const isSkipped = registration?.kubeletFlags['cloud-provider'] !== undefined && !isSchedulable;
   return { [CONTROL_PLANE]: '', ...(isSkipped && { 'node.kubernetes.io/exclude-from-external-load-balancers': '' }) };
@@ -32,7 +35,10 @@ export const kubeletFiles = (state: SetupState, [, minor]: Version): readonly Fi
   publicFile(FILES.kubelet, [...KIND, ...when(minor < 38, `cgroupDriver: ${cgroupDriverOf(state.facts)}`)]),
 ];
 
-/** A drop-in overrides the cluster's ConfigMap, so this leaves out the subjects that the user's `settings` cover. */
+/**
+ * Returns the kubelet's drop-in with setup's defaults. A drop-in overrides the cluster's ConfigMap, so it leaves out
+ * the subjects that the user's `settings` cover.
+ */
 export function kubeletDefaults(state: SetupState, settings: string): FileSpec {
   const isFree = (names: string): boolean => !new RegExp(`^[^#\\n]*\\b(?:${names})"?:(?! "?0s)`, 'm').test(settings);
   const reservedMib = reservedMibOf(state);

@@ -31,7 +31,10 @@ export class Ledger {
     return this.#record;
   }
 
-  /** The record has both contents meanwhile, so that an interruption never makes the file look foreign. */
+  /**
+   * Writes a file, and records it as setup's own. The record has both the old and the new hash meanwhile, so that an
+   * interruption never makes the file look foreign.
+   */
   async write(file: FileSpec): Promise<void> {
     const [before, after] = [this.#requireOwn(file.path), hashOf(file.text)];
     await this.#save({ ...this.#record, files: { ...this.#record.files, [file.path]: [...before, after] } });

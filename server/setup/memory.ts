@@ -7,7 +7,10 @@ import { when } from './steps.ts';
 
 export const MIB = 2 ** 20;
 
-/** For the kernel, the kubelet, containerd and the balancer. With 384 MiB, a Pod could exhaust a small node. */
+/**
+ * Returns the memory for the kernel, the kubelet, containerd and the balancer. With only 384 MiB, a Pod could exhaust a
+ * small node.
+ */
 const systemMibOf = ({ memoryBytes }: Facts): number => Math.min(640 + (0.03 * memoryBytes) / MIB, 4096);
 
 /** Returns the default, which leaves Pods at least half of the machine. */
@@ -17,7 +20,10 @@ function defaultReservedMib(role: Role, facts: Facts): number {
   return Math.floor(Math.min(systemMibOf(facts) + masterMib, totalMib / 2));
 }
 
-/** A kubelet that restarts rejects the Pods that no longer fit, so only an update gives an existing node the default. */
+/**
+ * Returns the reservation that the flag gives, or the default for a new node. An existing node gets the default only in
+ * an update, because a kubelet that restarts rejects the Pods that no longer fit.
+ */
 export const reservationOf = ({ request, facts }: SetupState): Choices['reservedMib'] =>
   request.reservedMib ?? (facts.isNode ? undefined : 'default');
 

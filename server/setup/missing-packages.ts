@@ -96,7 +96,10 @@ function checkOldest(name: string, found: Version | undefined, oldest: Version):
   return when(isOlder(found, oldest), `${name} ${found.join('.')} is older than ${oldest.slice(0, 2).join('.')}`);
 }
 
-/** On a node, only an update replaces a working program, because only it drains. Only a flag selects an older one. */
+/**
+ * Returns a clause if an installed program must be replaced by the wanted version. On a node, only an update replaces a
+ * working program, because only it drains. Only a flag selects an older version.
+ */
 function checkWanted(name: Installable, state: SetupState): readonly string[] {
   const { request, facts } = state;
   const found = facts.versions[name];

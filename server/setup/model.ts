@@ -31,7 +31,7 @@ export interface Choices {
   readonly clusterSettings: Texts;
   /** The versions that flags give, each perhaps with `@sha256:CHECKSUM`. */
   readonly versions?: Readonly<Partial<Record<Installable, string>>> | undefined;
-  /** Undefined on a node of 0.5.0, which has no reservation. */
+  /** The memory that Pods may not use. Undefined if none is reserved, as on a node that release 0.5.0 has set up. */
   readonly reservedMib?: number | 'default' | undefined;
   readonly isSchedulable?: boolean | undefined;
   readonly registration?: Registration | undefined;

@@ -51,8 +51,9 @@ export function planSetup(state: SetupState): Plan {
 }
 
 /**
- * A master's first start has a configuration of its own. The lasting one has no shared settings, which would override
- * `keelson config set`, and has `join` without a token, so that an emptied disk never creates a second cluster.
+ * Returns the steps that configure and start a master. The first start has a configuration of its own. The final one
+ * has no shared settings, which would override `keelson config set`. It has `join` without a token, so that an emptied
+ * disk never creates a second cluster.
  */
 function masterSteps(state: SetupState): readonly Step[] {
   const { request, facts, cluster, credentials } = state;
@@ -79,10 +80,16 @@ function masterSteps(state: SetupState): readonly Step[] {
   return [...start(...token, first), write(lasting), remove(FILES.token), ...last];
 }
 
-/** A master that another command is rebuilding or restoring has no such token. */
+/**
+ * Reports whether setup's first start of the master is still to come or unfinished, which its token file shows. A
+ * master that another command is rebuilding or restoring has no such file.
+ */
 const isFirstStart = (facts: Facts): boolean => facts.master === 'none' || FILES.token in facts.hashes;
 
-/** With a pre-shared token, the master prints no token of its own into the journal. An existing key is never replaced. */
+/**
+ * Returns the files for the first master's first start. With a pre-shared token, the master prints no token of its own
+ * into the journal. An existing key is never replaced.
+ */
 function bootstrapFiles(state: SetupState): readonly FileSpec[] {
   const { request, facts, cluster, fresh } = state;
   const secrets = [
@@ -114,7 +121,10 @@ function nodeSteps(state: SetupState, missing: MissingPackages): readonly Step[]
   ];
 }
 
-/** An edited file may stay as long as setup has nothing new to put into it. */
+/**
+ * Returns the findings for files that setup would write, but that are edited or not its own. Such a file may stay as
+ * long as setup has nothing new to put into it.
+ */
 function checkFiles({ facts, request }: SetupState, stages: readonly Stage[]): readonly Finding[] {
   const writes = stages.flatMap(({ steps }) => steps).filter((step) => step.type === 'write');
   const blocked = new Set(writes.map(({ path }) => path).filter((path) => !isWritable(facts, path)));

@@ -18,7 +18,10 @@ export function inspectResolver(
   return { path, loopbacks: readIfAny(path)?.match(LOOPBACK) ?? [] };
 }
 
-/** It is only a warning, because the cluster's DNS may run on other nodes, or forward elsewhere. */
+/**
+ * Returns a warning if the machine's nameserver is on loopback, where Pods cannot reach it. It is no error, because the
+ * cluster's DNS may run on other nodes, or forward elsewhere.
+ */
 export const checkResolver = ({ resolver: { path, loopbacks } }: Facts): readonly Finding[] =>
   warning(
     'Resolver',

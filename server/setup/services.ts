@@ -28,7 +28,10 @@ export function systemSteps(state: SetupState): readonly Step[] {
   ];
 }
 
-/** A service restarts only if its files change, or if an interrupted run may have changed them. */
+/**
+ * Returns the steps that write a service's files and start it. It restarts only if its files change, or if an
+ * interrupted run may have changed them.
+ */
 export function serviceSteps(
   facts: Facts,
   unit: string,

@@ -93,7 +93,10 @@ function isOfAnotherCluster({ join }: Request, caPem: string, joinedWith: string
   return join !== undefined && !known.includes(join.token.caHash);
 }
 
-/** Only the restored data has the release and the ranges, so the setup after the restore checks those. */
+/**
+ * Returns what is known of a cluster before its restore. Only the restored data has the release and the ranges, so the
+ * setup after the restore checks those.
+ */
 async function surveyRestore(request: Request, facts: Facts): Promise<ClusterView> {
   const url = request.clusterSettings['backup-url'];
   if (url !== undefined && !(await hasArchive(Settings.of('master', { 'backup-url': url }), request)))
@@ -196,7 +199,10 @@ const viewOf = (values: Values): Pick<ClusterView, 'release' | 'ranges'> => ({
   ranges: ['cluster-cidr', SERVICES].flatMap((name) => textIn(values, name).split(',')).filter(Boolean),
 });
 
-/** A flag for the whole cluster must not be ignored, and must not override the cluster's value on one master. */
+/**
+ * Fails if a flag for the whole cluster differs from the cluster's value. It must neither be ignored, nor override that
+ * value on one master.
+ */
 function assertAgrees({ clusterSettings }: Request, values: Values): void {
   const settings = Settings.of('master', clusterSettings);
   const agrees = (name: Parameters<typeof captureValue>[1]): boolean => {

@@ -82,7 +82,10 @@ function updateOf({ update }: Request): Update {
   return update;
 }
 
-/** Only `keelson status` reads the annotation, so a failure does not fail the command. */
+/**
+ * Records Keelson's version in an annotation of the Node. Only `keelson status` reads it, so a failure does not fail
+ * the command.
+ */
 async function annotateNode({ request: { name }, print }: Context): Promise<void> {
   const body = { metadata: { annotations: { [SETUP_VERSION_ANNOTATION]: VERSION } } };
   await waitFor(MASTER_RETRIES, () => connectAsKubelet().call('PATCH', `/api/v1/nodes/${name}`, body)).catch(() =>
@@ -127,7 +130,10 @@ async function joinNode(context: Context): Promise<void> {
   await execute(['kubeadm', 'join', `--config=${path}`], 'kubelet').finally(() => rm(path));
 }
 
-/** Only now can a new master read the ConfigMap from which kubeadm configures the kubelet. */
+/**
+ * Writes the kubelet's defaults again, without those that the cluster's kubelet-config ConfigMap sets. A new master
+ * cannot read that ConfigMap before this step.
+ */
 async function respectClusterSettings(context: Context, token: SetupToken): Promise<void> {
   const { ledger, facts, cluster, print } = context;
   const onWaiting = (awaited: string): void => print(`  waiting for ${awaited}`);
@@ -140,7 +146,10 @@ async function respectClusterSettings(context: Context, token: SetupToken): Prom
   if (isWritable(facts, file.path)) await ledger.write(file);
 }
 
-/** kubeadm rejects a name whose Node is ready, as a master's own still is shortly after an undo. */
+/**
+ * Waits until no ready Node has this machine's name, which kubeadm would reject. A master's own Node is still ready
+ * shortly after an undo.
+ */
 function awaitFreeName({ request: { name }, print }: Context): Promise<void> {
   return waitFor(printedWait(print, SETUP_LIMITS.nameMs, 'see journalctl -u keelson-server'), async () => {
     const node = await apiOf(MASTER)<Node>('GET', `/api/v1/nodes/${name}`, { tolerated: NOT_FOUND });
@@ -148,7 +157,10 @@ function awaitFreeName({ request: { name }, print }: Context): Promise<void> {
   });
 }
 
-/** A kubelet may not give itself this label, and does not taint a Node that exists already. */
+/**
+ * Gives a master's Node its labels and taint. A kubelet may not give itself the control-plane label, and does not taint
+ * a Node that exists already.
+ */
 function labelNode({ request, print }: Context): Promise<void> {
   const [api, path] = [apiOf(MASTER), `/api/v1/nodes/${request.name}`];
   return waitFor(printedWait(print, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), async () => {

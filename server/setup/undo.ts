@@ -47,7 +47,10 @@ export function planUndo(facts: Facts): Plan {
   };
 }
 
-/** A machine that joins again may get another Pod range. No Pod starts on a bridge with the old one. */
+/**
+ * Returns the steps that remove the Pod network's interfaces. A machine that joins again may get another Pod range, and
+ * no Pod starts on a bridge with the old one.
+ */
 export function podNetworkRemoval({ podInterfaces }: Facts): readonly Step[] {
   const steps = [
     run('rm', '-f', '/run/flannel/subnet.env'),

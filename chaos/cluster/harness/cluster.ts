@@ -114,10 +114,10 @@ export class ChaosCluster {
   }
 
   /** Queries the status of all members concurrently. */
-  async polled(): Promise<readonly PolledMember[]> {
-    const looks = await Promise.all(this.members.map(async (member) => ({ member, status: await statusOf(member) })));
-    this.#learn(looks);
-    return looks;
+  async pollMembers(): Promise<readonly PolledMember[]> {
+    const members = await Promise.all(this.members.map(async (member) => ({ member, status: await statusOf(member) })));
+    this.#learn(members);
+    return members;
   }
 
   /**
@@ -125,7 +125,7 @@ export class ChaosCluster {
    * with the latest term.
    */
   async leader(): Promise<ChaosMember | undefined> {
-    return leaderAmong(await this.polled());
+    return leaderAmong(await this.pollMembers());
   }
 
   /**
@@ -133,18 +133,18 @@ export class ChaosCluster {
    * at the deadline.
    */
   async untilReady(): Promise<void> {
-    let looks: readonly PolledMember[] = [];
+    let members: readonly PolledMember[] = [];
     const agree = async (): Promise<boolean> => {
-      looks = await this.polled();
-      const leaders = new Set(looks.map(({ status }) => status?.leader ?? 0n));
+      members = await this.pollMembers();
+      const leaders = new Set(members.map(({ status }) => status?.leader ?? 0n));
       return leaders.size === 1 && !leaders.has(0n);
     };
     const isReady = await poll(agree, { timeoutMs: CLUSTER_LIMITS.readyMs, everyMs: CLUSTER_LIMITS.pollMs });
-    if (!isReady) throw new NotReady(looks);
+    if (!isReady) throw new NotReady(members);
   }
 
-  #learn(looks: readonly PolledMember[]): void {
-    for (const { member, status } of looks) this.#network?.learn(status?.header?.memberId ?? 0n, member.name);
+  #learn(members: readonly PolledMember[]): void {
+    for (const { member, status } of members) this.#network?.learn(status?.header?.memberId ?? 0n, member.name);
   }
 }
 
@@ -153,8 +153,8 @@ const portOf = (url: string): number => Number(new URL(url).port);
 /** Thrown if some members do not serve clients. */
 export class NotReady extends Error {
   override readonly name = 'NotReady';
-  constructor(looks: readonly PolledMember[]) {
-    const lines = looks.map(({ member, status }) => {
+  constructor(members: readonly PolledMember[]) {
+    const lines = members.map(({ member, status }) => {
       if (status !== undefined) return `${member.name} thinks that ${status.leader.toString(16)} leads`;
       return `${member.name} (${member.process.isDown ? 'down' : `pid ${member.process.pid}`}) does not answer`;
     });
@@ -163,12 +163,12 @@ export class NotReady extends Error {
 }
 
 /** Returns the member with the latest term among those that claim to lead. */
-export function leaderAmong(looks: readonly PolledMember[]): ChaosMember | undefined {
+export function leaderAmong(members: readonly PolledMember[]): ChaosMember | undefined {
   let best: PolledMember | undefined;
-  for (const polled of looks) {
-    const { status } = polled;
+  for (const member of members) {
+    const { status } = member;
     if (status === undefined || status.leader === 0n || status.header?.memberId !== status.leader) continue;
-    if (best?.status === undefined || status.raftTerm > best.status.raftTerm) best = polled;
+    if (best?.status === undefined || status.raftTerm > best.status.raftTerm) best = member;
   }
   return best?.member;
 }

@@ -37,7 +37,10 @@ export function trackTrust(
   };
 }
 
-/** Node links a chain by names, which the client chooses, so each signature is verified. */
+/**
+ * Reports whether a client's certificate chain leads to one of the CAs. It verifies each signature, because Node links
+ * a chain only by names, which the client chooses.
+ */
 function isTrusted(socket: TLSSocket, cas: readonly X509Certificate[]): boolean {
   try {
     let shown: DetailedPeerCertificate = socket.getPeerCertificate(true);

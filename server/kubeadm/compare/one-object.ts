@@ -67,7 +67,7 @@ async function compareOnce(servers: Pair, path: string): Promise<Verdict | undef
   return classify('update', { real, own }, unstable) ?? seen;
 }
 
-/** An update without a change would not reach the store. */
+/** Updates an object by adding an annotation. An update without a change would not reach the store. */
 function update(server: Server, path: string, resourceVersion: string | undefined): Promise<ObjectAnswer> {
   return server.ask({
     method: 'PATCH',

@@ -68,7 +68,10 @@ export class FrameSocket {
     this.#countTraffic(sizeBytes);
   };
 
-  /** Both processes copy what passes the link into several short-lived buffers. */
+  /**
+   * Counts the bytes that pass the link, and collects garbage after every `collectedBytes`. Both processes copy those
+   * bytes into several short-lived buffers.
+   */
   #countTraffic(sizeBytes: number): void {
     this.#uncollectedBytes += sizeBytes;
     if (this.#uncollectedBytes < LINK_LIMITS.collectedBytes) return;

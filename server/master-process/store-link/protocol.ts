@@ -77,7 +77,10 @@ export const CALLS = {
   page: define(KVService.Range, async (kv, request, options) => firstPage(await kv.range(request, options))),
 } as const;
 
-/** The member's response refers to its own values, which are copied only when it is encoded. */
+/**
+ * Cuts a response down to one page. That is cheap, because the member's response refers to its own values, which are
+ * copied only when it is encoded.
+ */
 function firstPage(response: RangeResponse): RangeResponse {
   let sizeBytes = 0;
   for (const [index, { length }] of response.kvs.entries()) {

@@ -80,7 +80,10 @@ export class Acceptor {
     }
   }
 
-  /** If all are silent, the machine is probably just slow. */
+  /**
+   * Returns the serving workers that are not silent. If all are silent, it returns all, because the machine is probably
+   * just slow.
+   */
   #responsive(): readonly WorkerProcess[] {
     const responsive = this.#serving().filter(({ isSilent }) => !isSilent);
     return responsive.length > 0 ? responsive : this.#serving();

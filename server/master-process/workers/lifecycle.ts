@@ -178,7 +178,7 @@ export class Lifecycle {
     }
   }
 
-  /** Those that do not serve are replaced first, and the one with the controllers last. */
+  /** Begins to replace all workers: first those that do not serve, and last the one with the controllers. */
   #replace({ mustBeReady, silent }: Extract<LifecycleEvent, { type: 'replace' }>): void {
     assert(this.#replacement === undefined, 'one replacement runs at a time');
     const serves = (slot: Slot): number => Number(this.serving.includes(slot) && !silent.includes(slot.index));
@@ -215,7 +215,7 @@ export class Lifecycle {
     if (this.#replacement !== undefined) this.#replacement.failure ??= failure;
   }
 
-  /** The processes accept connections during their shutdown delay. The master limits the time of the stop. */
+  /** Stops all workers. They accept connections during their shutdown delay. The master limits the time of the stop. */
   #stop(): void {
     if (this.#isStopping) return;
     this.#stage = 'stopping';

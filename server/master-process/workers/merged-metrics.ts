@@ -77,7 +77,10 @@ function mergeSeries(
   }
 }
 
-/** A series that has fallen was deleted and created again. */
+/**
+ * Returns the growth of a counter since the previous reading. A series that has fallen was deleted and created again,
+ * so all of its value counts.
+ */
 function increase(source: Source, series: string): number {
   const now = source.now.get(series) ?? 0;
   const before = source.before.get(series) ?? 0;

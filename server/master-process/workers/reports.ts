@@ -60,7 +60,7 @@ function describeEach(workers: readonly WorkerProcess[]): string {
   ]).join('');
 }
 
-/** Concurrent calls share one result. */
+/** Returns a function that runs `work`, and gives concurrent calls the same result. */
 function coalesce<T>(work: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined;
   return () =>

@@ -70,7 +70,10 @@ export async function abandon(machine: MasterMachine, print: Print): Promise<voi
   });
 }
 
-/** It must also work if the members are down. Only a write to etcd then proves that they have not switched. */
+/**
+ * Abandons the takeover, and records that in etcd. This must also work if the members are down; only a write to etcd
+ * then proves that they have not switched.
+ */
 async function leaveCluster(machine: MasterMachine, record: AdoptedRecord): Promise<void> {
   const members = storeAccess(machine, record);
   const tolerate = (error: unknown): false => {

@@ -81,7 +81,10 @@ export async function compareServers(master: PlannedMaster, compared: Compared):
   }
 }
 
-/** The advertised address may be that of a NAT, and need not be in the certificate. */
+/**
+ * Returns the local address of the real kube-apiserver. Its advertised address may be that of a NAT, and need not be in
+ * the certificate.
+ */
 function findRealAddress({ kubeadm: { apiServer }, pki }: Compared): Server['address'] {
   const bound = apiServer.flags.get('bind-address') ?? '::';
   return {

@@ -85,7 +85,10 @@ async function persist(probe: () => Promise<number | undefined>): Promise<number
   return undefined;
 }
 
-/** gRPC rejects an oversized message by its announced length, and names the limit. */
+/**
+ * Returns etcd's limit on the size of a request, or undefined if the probe fits. gRPC rejects an oversized message by
+ * its announced length, and names the limit.
+ */
 export function probeRequestBytes(kv: Pick<KvClient, 'range'>): Promise<number | undefined> {
   const request = { ...EMPTY_RANGE_REQUEST, key: 'x'.repeat(ADOPT_LIMITS.probeBytes), serializable: true };
   return persist(() =>

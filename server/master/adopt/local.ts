@@ -58,7 +58,10 @@ export const stopReplaced = ({ directory, kept }: KubeadmRecord): Promise<void> 
     ASIDE,
   );
 
-/** It is a file of its own, because a command writes it while the master runs. */
+/**
+ * Returns the path of the file `retired`. It is separate from the master's record, because a command writes it while
+ * the master runs.
+ */
 const retiredFile = ({ root }: MasterMachine): string => join(root, 'retired');
 const retiredText = ({ root }: MasterMachine): string =>
   `this master has gone back to kubeadm; to adopt it again, delete ${root}`;

@@ -78,7 +78,10 @@ async function requireAdoptable(settings: Settings, print: Print): Promise<Compa
   return { directory, kubeadm, pki: kubeadm.pki, findings, print };
 }
 
-/** A later master's comparison has the cluster's settings, so `keelson adopt --check` may not find the same. */
+/**
+ * Fails with the first blocker and advice, if there is one. A later master's comparison uses the cluster's settings, so
+ * `keelson adopt --check` may not find the same.
+ */
 function assertNoBlocker(findings: Findings): void {
   const { blockers } = findings;
   const [first] = blockers;
@@ -118,7 +121,10 @@ async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<Ma
   throw createFailure(`the first master, ${awaited}, is not ready; start it, or run keelson adopt --abandon there`);
 }
 
-/** Tokens are stored in etcd, so access to etcd is all that a master needs to join. */
+/**
+ * Plans the start of a master that joins the adopted ones. It creates its own token in etcd, so access to etcd is all
+ * that it needs.
+ */
 async function planJoining(
   command: MasterCommand,
   { etcd, pki, cluster, compare, print }: Adopter,

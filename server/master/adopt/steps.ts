@@ -80,7 +80,10 @@ async function beginSteps(io: RolloutIo, step: Step, notice?: string): Promise<C
 
 const createRaceError = (): Error => createFailure('another command has run at the same time; check its result');
 
-/** No other rollout can have begun since the previous step. */
+/**
+ * Stores the next step, and waits for the masters. It needs no check, because no other rollout can have begun since the
+ * previous step.
+ */
 const nextStep = async (io: RolloutIo, step: Step, { records }: ClusterState): Promise<ClusterState> =>
   waitForMasters(io, await writeStep(io.kv, step, ADOPTION.revisionIn(records)));
 
@@ -100,7 +103,10 @@ const waitForMasters = (io: RolloutIo, revision: number | undefined): Promise<Cl
 const reportsIn = ({ masters }: ClusterState): readonly Confirmation[] =>
   masters.flatMap(({ adoption }) => adoption ?? []);
 
-/** A kube-apiserver that is left would serve the fenced etcd, whose data no longer changes. */
+/**
+ * Fails if a kube-apiserver or a member of etcd is on a machine without a master. Such a kube-apiserver would serve the
+ * fenced etcd, whose data no longer changes.
+ */
 async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: readonly Confirmation[]): Promise<void> {
   const prefix = `${takeover.storePrefix}/masterleases/`;
   const serving: string[] = [];

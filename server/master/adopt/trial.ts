@@ -106,7 +106,10 @@ async function placeFiles(
   return placed;
 }
 
-/** The member is alone, has no port that a master uses, and writes only to the temporary directory. */
+/**
+ * Returns the options of the trial's member. It is alone, has no port that a master uses, and writes only to the
+ * temporary directory.
+ */
 function trialMemberOptions({ machine, record, settings }: Placed): MemberOptions {
   const anyPort = [`https://${LOOPBACK}:0`];
   const hidden = settings
@@ -132,7 +135,10 @@ function trialApiSettings(placed: Placed, authorities: Authorities): ApiServerSe
   };
 }
 
-/** The server keeps no audit log, so other users get no objects, and nobody reaches a node or a Pod through it. */
+/**
+ * Rejects all requests except documents, self-reviews and those of the check. The server keeps no audit log, so other
+ * users get no objects, and nobody reaches a node or a Pod through it.
+ */
 const interceptor: Filter = async (exchange, next) => {
   const { route, user, info } = exchange;
   const isHarmless = route.type === 'document' || info.resource === 'selfsubjectreviews';

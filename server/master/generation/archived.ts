@@ -97,7 +97,7 @@ async function listTimeline({ store, sealKey, own }: ArchiveAccess, timeline: nu
   const last = found.slice(-1).map((sentinel) => ({ ...sentinel, isMinor: true }));
   if (record !== undefined) return { archived, sentinels: [record, next] };
   if (timeline === NO_TIMELINE) return { archived, sentinels: [next, ...last] };
-  // A recovery by release 0.4.0 continues the timeline.
+  // A successor may also appear in this cluster's own timeline, because a recovery by release 0.4.0 begins no new one.
   return { archived, sentinels: timeline === own?.number ? [{ ...next, isMinor: true }, ...last] : [] };
 }
 

@@ -71,7 +71,7 @@ export class GenerationGuard {
     });
   }
 
-  /** They are separate, so that an unreachable peer or archive delays nothing else. */
+  /** The reconcilers of this guard. They are separate, so that an unreachable peer or archive delays nothing else. */
   get reconcilers(): readonly Reconciler[] {
     const { visitMs, readArchiveMs } = GENERATION_LIMITS;
     const unlessFenced = (work: () => Promise<unknown>) => async () => this.#isFenced || work();
@@ -169,11 +169,15 @@ export class GenerationGuard {
     const sinceMs = own && Math.min(own.sinceMs, nowMs - (this.#member.quorum()?.ageMs ?? 0));
     const period = sinceMs === undefined ? undefined : { sinceMs, lastMs: this.#ledMs };
     const verdict = judgeSuccessor(beganMs, period, { nowMs, probationMs: GENERATION_LIMITS.probationMs });
-    // Peers of release 0.6.0 do not say since when they have run.
+    // This master has joined a running cluster, and may not know since when that has had its quorum: peers of release
+    // 0.6.0 do not report it. It leaves the decision to them.
     return verdict === 'stop' && own?.isJoined === true ? 'wait' : verdict;
   }
 
-  /** With a quorum, announces this generation to the former masters. Without one, also asks where the peers belong. */
+  /**
+   * Asks other masters for their generation. With a quorum, it announces this generation to the former masters. Without
+   * one, it also asks the peers.
+   */
   async #visit(): Promise<void> {
     const host = this.#host;
     const { clock, scout } = host;
@@ -202,7 +206,7 @@ export class GenerationGuard {
     const dueMs = this.#readAtMs === 0 ? clock.nowMs() : this.#readAtMs;
     this.#readAtMs = clock.nowMs() + GENERATION_LIMITS.readArchiveMs;
     const archived = await scout.readArchive();
-    // After a pause of this machine, the previous look is too old to date a generation.
+    // After a pause of this machine, the previous probe is too old to date a generation.
     if (clock.nowMs() - dueMs > GENERATION_LIMITS.readArchiveMs) this.#archivedIds = undefined;
     const own = generationOf(this.#host);
     const later = [...(archived?.values() ?? [])].flat().filter((other) => supersedes(other, own));
@@ -217,7 +221,10 @@ export class GenerationGuard {
         await postNotice(this.#member.kv, { generation, timeline: number });
   }
 
-  /** A generation that the previous look at the archive did not find is new. Only a failed look needs two clocks. */
+  /**
+   * Estimates how long ago a generation began, or returns undefined. One that the previous probe of the archive did not
+   * find is new. Only after a failed probe does this compare two machines' clocks.
+   */
   #estimateAgeMs({ id, startedMs }: Generation): number | undefined {
     if (this.#archivedIds !== undefined) return this.#archivedIds.includes(id) ? undefined : 0;
     return this.#period?.isJoined === true ? undefined : this.#host.clock.wallMs() - startedMs;

@@ -67,7 +67,10 @@ export class Scout {
     }
   }
 
-  /** A request to a hung mount cannot be canceled and occupies a thread, so at most one is in progress. */
+  /**
+   * Runs `work` on the archive, or returns undefined if that is absent, busy, late or failing. A request to a hung
+   * mount cannot be canceled and occupies a thread, so at most one is in progress.
+   */
   async #useArchive<T>(work: (access: ArchiveAccess) => Promise<T>): Promise<T | undefined> {
     if (this.#isArchiveBusy) return undefined;
     let access: ArchiveAccess | undefined;

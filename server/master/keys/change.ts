@@ -43,5 +43,5 @@ function assertContinues({ masters }: ClusterState, before: Rotation, next: Rota
   );
 }
 
-/** The completion counts as the stage after the last. */
+/** Returns a number that grows as a rotation advances. The completion counts as the stage after the last. */
 const progressOf = ({ stage, isComplete }: Rotation): number => stage + Number(isComplete === true);

@@ -43,8 +43,9 @@ export function publishingReconciler({ machine, kv, server }: RunningMaster): Re
 }
 
 /**
- * API servers only add CAs to extension-apiserver-authentication, so aggregated servers would otherwise trust a replaced
- * CA forever. The files are read after each object, so that a slow master does not undo a later publication.
+ * Writes the current CAs into the ConfigMaps that publish them. API servers only add CAs to
+ * extension-apiserver-authentication, so aggregated servers would otherwise trust a replaced CA forever. The files are
+ * read after each object, so that a slow master does not undo a later publication.
  */
 async function publishCas(machine: MasterMachine): Promise<void> {
   await editClusterInfo(machine, (kubeconfig) =>

@@ -69,7 +69,7 @@ export function rotationReconciler(master: RunningMaster): Reconciler {
   return { name: ROTATION_RECONCILER, inputs, isExclusive: true, reconcile };
 }
 
-/** The member reloads its files by itself. */
+/** Switches this master to the keys of the stage that is due, if any. The member reloads its files by itself. */
 async function switchKeys(master: RunningMaster, state: ClusterState, report: () => Promise<void>): Promise<void> {
   const { kv, server, machine, logger, recipient } = master;
   const rotation = state.rotation.record;

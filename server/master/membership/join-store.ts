@@ -95,7 +95,10 @@ function waitForLock(joiner: Joiner): Promise<JoinLock> {
   });
 }
 
-/** A master that may vote must keep its data. */
+/**
+ * Throws the error, with the advice to join again from an empty directory. A master that may vote gets no such advice,
+ * because it must keep its data.
+ */
 function adviseRejoining({ mayVote }: Joiner, cause: unknown): never {
   if (mayVote || !(cause instanceof ExitError)) throw cause;
   throw createFailure(
@@ -129,7 +132,9 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   return { ID, cluster: initialCluster(members, ID, name) };
 }
 
-/** The store adds a member only while enough voters are connected. */
+/**
+ * Waits until enough voters respond for the store to add a member. Errors: ExitError, which names one that does not.
+ */
 async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): Promise<void> {
   const { clock } = joiner;
   const voters = members.filter(({ isLearner }) => !isLearner);
@@ -145,8 +150,8 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
 }
 
 /**
- * A member has caught up when it has applied its own name, which follows every entry that was committed before it
- * started.
+ * Waits until the new member has applied its own name, which follows every entry that was committed before it started.
+ * Errors: ExitError.
  */
 async function waitUntilCaughtUp({ cluster, clock, peerUrl, print }: Joiner, member: StartedMember): Promise<void> {
   const advice = `the other masters must be able to reach ${peerUrl}`;

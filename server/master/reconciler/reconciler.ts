@@ -94,7 +94,7 @@ export class Reconcilers {
     return this.#visit(added);
   }
 
-  /** After this call, no further run begins. */
+  /** Stops the reconcilers. A run that has begun continues, but no further one begins. */
   stop(): void {
     this.#isStopped = true;
     this.#cancel();
@@ -175,7 +175,10 @@ export class Reconcilers {
   }
 }
 
-/** The member and `keelson status` report a store that is unavailable, so that is no failure of a reconciler. */
+/**
+ * Reports whether an error means that the store is unavailable. The member and `keelson status` report that, so it is
+ * no failure of a reconciler.
+ */
 const isOutage = (error: unknown): boolean =>
   error instanceof StoreError &&
   (WITHOUT_QUORUM.has(error.code) || ['STOPPED', 'LEADER_CHANGED', 'CORRUPT'].includes(error.code));

@@ -61,7 +61,10 @@ export async function beginAtStart(
   });
 }
 
-/** The store has removed the other members already, so it cannot return to their cluster. */
+/**
+ * Returns the error for a start that cannot finish an interrupted recovery. The store has removed the other members
+ * already, so it cannot return to their cluster.
+ */
 const createInterruptedError = (finding: string, { machine, record }: StoppedMaster): ExitError =>
   new ExitError(
     EXIT.removed,

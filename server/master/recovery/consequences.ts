@@ -52,7 +52,10 @@ export async function findConsequences(plan: GenerationPlan, sources: Sources): 
 
 const valueIn = (row: KeyValue) => ({ key: row.key, revision: row.modRevision, value: valueBuffer(row) });
 
-/** A master is read only in place of the archive, which is at most seconds behind it. */
+/**
+ * Returns the histories that have writes after the point. A master's data counts only if no timeline reaches it,
+ * because the archive is at most seconds behind the masters.
+ */
 function laterHistories(plan: GenerationPlan): readonly History[] {
   const lost = lostHistories(plan).toReversed();
   const timelines = lost.filter(({ timeline }) => timeline !== undefined);

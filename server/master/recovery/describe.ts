@@ -92,7 +92,10 @@ function lossesOf(plan: GenerationPlan): readonly Loss[] {
   }));
 }
 
-/** A new version of the settings ends the change that the masters were trying. */
+/**
+ * Returns a warning if the plan ends a change of the settings that the masters were trying. Any new version of the
+ * settings does that.
+ */
 function findDroppedChange(plan: GenerationPlan): readonly string[] {
   const { stored, newest } = plan.known;
   if (stored?.change === undefined || nextSettings(plan) === undefined) return [];

@@ -85,7 +85,10 @@ export async function withIsolatedMember<T>(
   }
 }
 
-/** After a crash, the database is behind the log, even in its list of members. Errors: StoreError. */
+/**
+ * Waits until the member has applied its committed log. After a crash, the database is behind the log, even in its list
+ * of members. Errors: StoreError.
+ */
 async function replayLog(member: Member): Promise<void> {
   const { commit } = member.raftStatus();
   const wait = { clock: member.io.clock, timeoutMs: RECOVERY_LIMITS.replayMs, pauseMs: member.times.tickMs };
@@ -99,7 +102,9 @@ async function replayLog(member: Member): Promise<void> {
   if (member.machine.members().length === 1) await member.readBarrier(member.deadline());
 }
 
-/** The alarm of members that disagree rejects all writes. The operator has now chosen one of them. */
+/**
+ * Clears the CORRUPT alarm of members that disagree, which rejects all writes. The operator has now chosen one of them.
+ */
 async function endDisagreement(member: Member, kv: KvClient): Promise<void> {
   for (const { memberID, alarm } of member.machine.alarms(AlarmType.CORRUPT).filter((each) => !isFenced(each)))
     await kv.alarm({ action: AlarmAction.DEACTIVATE, memberID, alarm });

@@ -121,7 +121,10 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
   };
 }
 
-/** A master that resumes beside peers that run with its keys would lose them if it changed those alone. */
+/**
+ * Reports whether this master stays connected to peers that run with its keys. It would lose them if it changed those
+ * keys alone.
+ */
 function isConnected({ source, point, evidence }: PlanInputs): boolean {
   const { id } = storedGeneration(point.records);
   const isPeer = ({ timeline, values }: History): boolean =>
@@ -192,7 +195,10 @@ export function formerUrlsIn(records: Records, lineage: Lineage | undefined): re
   return [...new Set([...(lineage?.pending?.formerUrls ?? []), ...registered, ...formerUrls])];
 }
 
-/** The flags that data depends on count at once. The masters adopt the others when they have worked. */
+/**
+ * Removes the settings that a restore does not inherit, and applies the flags that stored data depends on. The masters
+ * adopt the other flags once those have worked.
+ */
 const detach = (settings: ClusterSettings, flags: Changes = {}): ClusterSettings => ({
   ...settings,
   values: applyChanges(withoutDetached(settings.values), pick(flags, guardsData)),

@@ -74,7 +74,10 @@ export async function planForDirectory(store: StoreView, options: DirectoryOptio
   return plan({ source, point: { ...store, records }, evidence }, { ...options, store, originOf });
 }
 
-/** `isOnlyGiven`: the flags name the cluster's archive, or a copy of it. */
+/**
+ * Reads the evidence in each archive that the flags or the stored settings name. With `isOnlyGiven`, the flags name the
+ * cluster's archive or a copy of it, so the archives in use are not asked.
+ */
 function askArchives(
   { settings, flags = {}, keys, isConnected }: Source,
   store: StoreView & { readonly records: Records },
@@ -127,7 +130,10 @@ export async function planForArchive(
   return plan({ source, point, evidence }, { ...options, store, originOf });
 }
 
-/** Release 0.2.0 records only a few settings, or none. */
+/**
+ * Returns the cluster's settings in a master's files, or the defaults with `shared` if the files have none, as in
+ * release 0.2.0.
+ */
 const settingsIn = ({ settings }: KeyFiles, shared: MasterRecord['shared'] | undefined): ClusterSettings =>
   withoutApplied(settings ?? initialSettings({ ...defaultShared(), ...shared }));
 

@@ -97,7 +97,10 @@ async function recover(
   });
 }
 
-/** If another survivor is recovered too, the later generation then replaces the earlier. Errors: ArchiveError. */
+/**
+ * Writes the new generation to the archive, if that has a timeline. If another survivor is recovered too, the later
+ * generation then replaces the earlier. Errors: ArchiveError.
+ */
 async function announce({ settings, evidence, generation, source }: GenerationPlan, host: Host): Promise<void> {
   if (!evidence.histories.some(({ timeline }) => timeline !== undefined)) return;
   const sealKey = source.keys.authorities['seal.key'];

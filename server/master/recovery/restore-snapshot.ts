@@ -79,7 +79,10 @@ async function assertEmpty(machine: MasterMachine, disk: Disk): Promise<void> {
     throw new UsageError(`--data-dir: ${machine.root} is not empty; move it away first`);
 }
 
-/** No master starts in the directory while the marker exists, and the next restore discards what it finds. */
+/**
+ * Restores a snapshot and its keys into a master's directory. A marker exists meanwhile: no master starts in the
+ * directory, and the next restore discards what it finds.
+ */
 async function fill(
   machine: MasterMachine,
   { file, settings, saved }: { readonly file: string; readonly settings: MasterRestore; readonly saved: Saved },
@@ -120,7 +123,10 @@ async function fill(
   return outcome;
 }
 
-/** The flags of the first start can still remove an obstacle, so it is only reported. */
+/**
+ * Returns the plan for the restored data. An obstacle is only a warning here, because the flags of the first start can
+ * still remove it.
+ */
 function planFor(
   values: BackendValues,
   saved: Saved,

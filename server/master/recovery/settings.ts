@@ -49,7 +49,8 @@ export function findSettings(
   const point = record === undefined ? local : inRecordedRelease(opened ?? { current: local }, record);
   const stored = evidence.histories.map(({ values }) => openWithAny(SETTINGS_RECORD.in(values), sealKeys)?.current);
   const copies = evidence.files.map(({ settings }) => settings && withoutApplied(settings));
-  // Release 0.4.0 used the same numbers in several timelines, so only the last one competes.
+  // Only the last timeline's settings compete. Versions of different timelines cannot be compared, because release
+  // 0.4.0 gives the same number to different settings.
   const newest = [local, copies.at(-1), stored.at(-1)].reduce<ClusterSettings>(
     (best, next) => (next !== undefined && next.version > best.version ? next : best),
     opened === undefined ? local : point,
@@ -59,7 +60,10 @@ export function findSettings(
   return { point: others.reduce(withKeysOf, point), newest, stored: opened, isGuessed };
 }
 
-/** Objects get the release that wrote them, even in the middle of an upgrade. The record has it in clear. */
+/**
+ * Returns the settings with the Kubernetes release that wrote the objects, even in the middle of an upgrade. The record
+ * has that release unencrypted.
+ */
 function inRecordedRelease({ current, change = current }: Versions, record: SettingsRecord): ClusterSettings {
   const state = releaseStateOf(record);
   const release = releaseOfData(state);
@@ -70,7 +74,7 @@ function inRecordedRelease({ current, change = current }: Versions, record: Sett
 /** Adds the keys of `other` for decryption, so that every point of the archive stays readable. */
 function withKeysOf(own: ClusterSettings, other: ClusterSettings): ClusterSettings {
   const added = other.keys.all.filter(({ secret }) => !own.keys.all.some((key) => key.secret === secret));
-  // Without a checksum, a copy of release 0.3.0 may have a damaged key.
+  // Malformed keys are skipped: a copy that release 0.3.0 has written has no checksum, and may be damaged.
   const all = [...own.keys.all, ...added.filter(({ secret }) => /^[A-Za-z0-9+/]{43}=$/.test(secret))];
   const values = other.version > own.version ? withProvidersOf(own.values, other.values) : own.values;
   return { ...own, keys: { ...own.keys, all }, values };
@@ -82,7 +86,10 @@ interface ProviderConfig {
   readonly resources: readonly { readonly resources: readonly string[]; readonly providers: readonly Provider[] }[];
 }
 
-/** A KMS provider is left out, because the API server would not be ready without its plugin. */
+/**
+ * Adds the keys of another encryption configuration to this one. A KMS provider is left out, because the API server
+ * would not be ready without its plugin.
+ */
 function withProvidersOf(own: Values, other: Values): Values {
   const [config, later] = [own, other].map(({ [PROVIDER_CONFIG]: files }) =>
     typeof files === 'object' ? (parseJson(files[0]?.content ?? '') as ProviderConfig | undefined) : undefined,
@@ -123,7 +130,10 @@ export async function mergeSettings(
   return { settings, warnings };
 }
 
-/** A cluster that has changed to a file of keys has not asked for Secrets in clear. */
+/**
+ * Reports whether a restore takes a setting from the newest version. It does not take --secrets-encryption from a
+ * cluster that has changed to a file of keys, which has not asked for unencrypted Secrets.
+ */
 const outlastsRestore = (name: string, newest: ClusterSettings): boolean =>
   policyOf(name) === 'newest' && !(name === SECRETS_ENCRYPTION && PROVIDER_CONFIG in newest.values);
 

@@ -75,7 +75,10 @@ export class MasterGuard implements CertificateGuard {
     if (certificate.keyUsage?.includes(CLIENT_AUTH)) this.#note(describeCertificate(certificate));
   }
 
-  /** `dropRevoked` closes the connections of revoked certificates. The file and the report do not depend on each other. */
+  /**
+   * Returns the reconcilers that enforce revocations and record certificates. `dropRevoked` closes the connections of
+   * revoked certificates. The file and the report do not depend on each other.
+   */
   reconcilers(dropRevoked: () => void): readonly Reconciler[] {
     const { kv, machine, workers } = this.#master;
     const ofEachWorker: readonly Reconciler[] = [

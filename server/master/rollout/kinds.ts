@@ -29,7 +29,10 @@ interface RolloutRules extends Signs {
 
 const UNREPORTED = 'is still starting, or must be upgraded first';
 
-/** An API server need not be ready for a change, which may be the one that repairs it. */
+/**
+ * Returns the rules for a change of the settings, or for an upgrade. An API server need not be ready for a change,
+ * which may be the one that repairs it.
+ */
 const ofSettings = ({ isUpgrade }: { readonly isUpgrade: boolean }): RolloutRules => ({
   fences: [SETTINGS_RECORD],
   isUnderway: ({ settings: { record } }) =>

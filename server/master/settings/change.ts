@@ -100,7 +100,7 @@ async function tryNewKey(io: RolloutIo): Promise<ClusterSettings | undefined> {
   return propose(io, { state, current }, { next: { ...current, keys: addKey(current.keys) } });
 }
 
-/** A rewrite that cannot finish would hold up every later change. */
+/** Fails if the store is full. A rewrite of the Secrets that cannot finish would hold up every later change. */
 async function assertCanRewrite({ kv }: RolloutIo): Promise<void> {
   const request = { action: AlarmAction.GET, memberID: 0n, alarm: AlarmType.NOSPACE };
   if ((await kv.alarm(request, CALL)).alarms.length > 0)

@@ -125,7 +125,10 @@ export const resourcesElsewhere = (values: Values): string => movedResources(ite
 
 const SAMPLE = Buffer.from('{"kind":"Sample"}');
 
-/** Of a KMS provider, only the name counts here. The running masters compare its keys (`encryption/agreement.ts`). */
+/**
+ * Returns the transformers of a configuration without calling any KMS plugin, so only a provider's name counts. The
+ * running masters compare its keys (`encryption/agreement.ts`).
+ */
 const withoutPlugins = (side: Running) => transformersOf(side, () => identity);
 
 function resourcesOf(side: Running): readonly GroupResource[] {

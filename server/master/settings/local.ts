@@ -130,7 +130,10 @@ export class LocalSettings {
     }
   }
 
-  /** A repair that overlapped with a change would put the files of the earlier version back. */
+  /**
+   * Runs a write after all earlier ones. A repair that overlapped with a change would put the files of the earlier
+   * version back.
+   */
   #serially<T>(write: () => Promise<T>): Promise<T> {
     const result = this.#lastWrite.then(write);
     this.#lastWrite = result.catch(() => undefined);
@@ -177,7 +180,10 @@ export function writeCopy(
   return writeChecked(join(pki, COPY_FILE), copy, disk);
 }
 
-/** Release 0.3.0 needs a plain array, so this checks the names. `recallCommon` replaces a damaged list. */
+/**
+ * Returns the valid setting names in a file. The file is a plain array without a checksum, so that release 0.3.0 can
+ * read it. `recallCommon` replaces a damaged one.
+ */
 function readCommon(path: string, files: FileReader): readonly string[] {
   const text = readTextIfAny(path, files) ?? '';
   return CLUSTER_NAMES.filter((name) => text.includes(JSON.stringify(name)));

@@ -75,7 +75,10 @@ export async function fetchSettings({ kv, machine, sealKey, copy, overrides }: S
   }
 }
 
-/** The others may rely on this master's report of a change, so it runs that unless the record shows it to be over. */
+/**
+ * Chooses the cluster's current settings and those with which this master starts. If it has reported a change as
+ * applied, it starts with that change unless the record shows it to be over, because the others may rely on the report.
+ */
 function chooseVersions(
   copy: KeptSettings,
   stored: Versions | undefined,

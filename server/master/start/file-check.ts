@@ -40,7 +40,8 @@ export function assertNotPartial(machine: MasterMachine): void {
     throw new UsageError(
       `--data-dir: the restore into ${machine.root} is incomplete; run keelson snapshot restore again`,
     );
-  // Release 0.3.0 kept no spare of the record. A master that took itself for restored would turn the backup off.
+  // A directory of release 0.3.0 has no spare record, so only this file shows that a master has run here and lost its
+  // record. If the master took the directory for a restored one, it would turn the backup off.
   const settings = join(machine.root, 'settings');
   if (hasStore(machine) && machine.files.exists(join(settings, COMMON_FILE)))
     throw createDamageError(`${machine.record} is missing`, {

@@ -203,7 +203,10 @@ async function newRecord(
   return record;
 }
 
-/** A master that has started before needs neither the token nor the master that it joined through. */
+/**
+ * Checks the flags of a master that has started before, and returns its record. It needs neither the token nor the
+ * master that it joined through.
+ */
 async function planRestart(
   command: MasterCommand,
   known: MasterRecord,
@@ -244,7 +247,10 @@ function assertFamilyFits(settings: Settings, record: Pick<MasterRecord, 'addres
   if (mismatch !== undefined) throw new UsageError(mismatch);
 }
 
-/** A master with listeners of its own may advertise an address that is translated to them. */
+/**
+ * Reports whether the member listens on its advertised address. With listeners of its own, a master may advertise an
+ * address that is translated to them.
+ */
 const bindsOwnAddress = (settings: Settings): boolean =>
   !settings.has('listen-client-urls') && !settings.has('listen-peer-urls');
 

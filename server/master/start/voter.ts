@@ -126,7 +126,10 @@ async function startMember(
   );
 }
 
-/** Between two generations, `GenerationGuard` decides. Errors: StoreError. */
+/**
+ * Reports whether the member at these URLs belongs to another generation. `GenerationGuard` then decides which one
+ * continues. Errors: StoreError.
+ */
 async function isOtherGeneration(master: Master, clientUrls: readonly string[]): Promise<boolean> {
   const { generation } = await using(connectTo(master.machine, clientUrls), (kv) => readGeneration(kv));
   return generation.id !== (master.record.lineage?.generation ?? FIRST).id;

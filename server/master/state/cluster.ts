@@ -33,7 +33,7 @@ export interface Health extends ServerReadiness {
   readonly failing: Readonly<Record<string, string>>;
 }
 
-/** By peer URL. Release 0.4.0 writes none. */
+/** Each master's health, by peer URL. A master of release 0.4.0 writes none. */
 export const HEALTH = new StoreRecord<Health>('health');
 
 /** A voter with its reports. Each is undefined if the master has not written it. */

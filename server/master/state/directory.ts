@@ -35,7 +35,7 @@ export interface MasterRecord {
   readonly peerUrl: string;
   /** The client URLs of the other masters, as last seen. */
   readonly others: readonly string[];
-  /** Those of `others` that were recovered as another cluster. No command may reach them. */
+  /** Those of `others` that have split off, by a recovery as another cluster. No command may reach them. */
   readonly seceded?: readonly string[] | undefined;
   /** All members as last seen, in the form of --initial-cluster. A damaged database is repaired from them. */
   readonly peers?: string;
@@ -102,7 +102,10 @@ interface StoredRecord extends MasterRecord {
   readonly stamp?: { readonly id: string; readonly serial: number } | undefined;
 }
 
-/** The second copy of the record is among the member's data, so that it is moved and discarded with that. */
+/**
+ * Returns the path of the record's second copy. It is among the member's data, so that it is moved and discarded with
+ * that.
+ */
 export const spareRecordOf = ({ store }: MasterPaths): string => join(store, 'master-spare.json');
 
 /** Returns the record, or undefined if there is none. Errors: UsageError; ExitError if no copy is usable. */
@@ -169,7 +172,10 @@ export async function writeRecord(
 
 type State = MasterRecord['state'];
 
-/** A master that has voted must not reach `joining` with its data, which a join discards. */
+/**
+ * Reports whether a master's record may change from `previous` to `state`. A master that has voted must not reach
+ * `joining` with its data, which a join discards.
+ */
 function mayEnter(state: State, previous: State | undefined, paths: MasterPaths): boolean {
   if (state === previous) return true;
   switch (state) {

@@ -47,7 +47,7 @@ export function describeCertificate(certificate: X509Certificate): ClientCertifi
   return describeFields(certificate.toLegacyObject());
 }
 
-/** The same for a certificate that a handshake has parsed. */
+/** Describes a client certificate that a handshake has parsed. */
 export function describeFields(certificate: CertificateFields): ClientCertificate {
   const subject = (certificate.subject ?? {}) as Readonly<Record<string, string | string[] | undefined>>;
   return {
@@ -89,7 +89,7 @@ export interface RevocationReport {
 }
 
 export const REVOCATIONS = new StoreRecord<readonly Revocation[]>('revocations');
-/** By peer URL. A master of release 0.3.0 has none. */
+/** Each master's report, by peer URL. A master of release 0.3.0 writes none. */
 export const REVOCATION_REPORTS = new StoreRecord<RevocationReport>('revocationReports');
 
 /** Returns the recorded certificates, including those that have just expired. Errors: StoreError. */

@@ -31,7 +31,7 @@ export async function observeAddons(context: Context): Promise<readonly AddonSta
   return addons.filter((addon) => addon !== undefined);
 }
 
-/** One Pod is enough. */
+/** Returns the status of CoreDNS, or undefined if it is not installed. One ready Pod is enough. */
 async function observeDns(context: Context): Promise<AddonStatus | undefined> {
   const deployment = await context.read<Deployment>(pathOf('coredns'));
   if (deployment === undefined) return undefined;
@@ -46,7 +46,10 @@ async function observeDns(context: Context): Promise<AddonStatus | undefined> {
   return { ...addon, failure: `has no ready Pod, so no name resolves: ${abridge(pods[0]?.error ?? 'none exists')}` };
 }
 
-/** Each node that is in service needs its Pod. */
+/**
+ * Returns the status of an add-on's DaemonSet, or undefined if it is not installed. Each node that is in service needs
+ * its Pod.
+ */
 async function observeDaemon(name: AddonName, context: Context): Promise<AddonStatus | undefined> {
   const daemonSet = await context.read<DaemonSet>(pathOf(name));
   if (daemonSet === undefined) return undefined;
@@ -77,7 +80,10 @@ function listPods(name: AddonName, { read, nowMs }: Context) {
   return listAs(read, path, (pod: Pod) => ({ node: pod.spec.nodeName ?? '', error: errorOf(pod, nowMs) }));
 }
 
-/** A container that has exited once, as at a reboot, gets the same time as a new one. */
+/**
+ * Returns why a Pod is not ready, or undefined if it is ready or still starting. A container that has exited once, as
+ * at a reboot, gets the same time as a new one.
+ */
 function errorOf(pod: Pod, nowMs: number): string | undefined {
   if (isReady(pod)) return undefined;
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status;

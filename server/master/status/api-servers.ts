@@ -44,7 +44,10 @@ export async function readRejectedBalancer(
   return status === 200 ? (JSON.parse(text) as ConfigMap).data?.['rejected'] : undefined;
 }
 
-/** /readyz withholds the reasons, so the first failed check is requested by itself. */
+/**
+ * Returns the readiness of an API server. /readyz withholds the reasons, so the first failed check is requested by
+ * itself.
+ */
 async function probeApiServer(
   server: LocatedServer,
   { host, access, timeoutMs }: ProbeOptions,

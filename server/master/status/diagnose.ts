@@ -68,7 +68,10 @@ export function findNotes({ members, nodes, rejectedBalancer }: Observation, now
   return nodes === undefined ? notes : [...notes, ...noteNodes(nodes)];
 }
 
-/** The usual remedies would give a replaced cluster its majority back, and both would accept writes. */
+/**
+ * Returns the remedy if another member answers at a member's address, as after a restore. The usual remedies would give
+ * the replaced cluster its majority back, and both would accept writes.
+ */
 const remedyIfReplaced = ({ members }: Observation): Remedy | undefined =>
   members.some(({ isDisplaced }) => isDisplaced)
     ? {

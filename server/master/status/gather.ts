@@ -79,7 +79,10 @@ export const observeCluster = (target: StatusTarget): Promise<Observation> =>
     );
   });
 
-/** A master that is joining has no name in the list yet, and one that is moving has its old URL there. */
+/**
+ * Reports whether the members include this master, by name or by peer URL. A master that is joining has no name in the
+ * list yet, and one that is moving has its old URL there.
+ */
 const isListed = (master: MasterRecord, listed: readonly Member[]): boolean =>
   listed.some(({ name, peerURLs }) => name === master.name || peerURLs.includes(master.peerUrl));
 

@@ -52,7 +52,10 @@ export async function updateKubeProxy(release: Release, print: Print): Promise<v
   });
 }
 
-/** The add-ons read their CAs only at their start. All masters write the same value, so they restart once. */
+/**
+ * Restarts the add-ons, which read their CAs only at their start. All masters write the same annotation, so the add-ons
+ * restart once.
+ */
 export async function restartForCa(caPem: string): Promise<void> {
   const api = connect(adminAccess(MASTER));
   const metadata = { annotations: { 'setup.keelson/ca': caHashOf(caPem) } };

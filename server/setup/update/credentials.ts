@@ -58,7 +58,10 @@ export async function renewCredentials(request: UpdateRequest, found: Credential
   await execute(['systemctl', 'restart', 'kubelet'], 'kubelet');
 }
 
-/** A worker trusts new CAs only from a master that its present ones or the token verify. */
+/**
+ * Returns the cluster's current CAs. A worker trusts new CAs only from a master that its present ones or the token
+ * verify.
+ */
 async function readCas({ role, update: { token } }: UpdateRequest): Promise<string> {
   if (role === 'master') return readAuthorities(MASTER)['ca.crt'];
   const target = token && { host: nodeHost, urls: [`https://${BALANCER}`], token, onWaiting: () => undefined };
@@ -99,7 +102,10 @@ async function requestCertificate(api: NodeApi, name: string, print: Print): Pro
   return atob(issued) + keyPem;
 }
 
-/** The kubelet renews its certificate only if the current one is a link. */
+/**
+ * Stores the kubelet's certificate, and points the link of the current one at it. The kubelet renews its certificate
+ * only if that is a link.
+ */
 async function installCertificate(text: string): Promise<void> {
   const path = NODE.certificate.replace('current', String(Date.now()));
   const link = `${NODE.certificate}~`;

@@ -94,7 +94,10 @@ async function refreshPackages(state: SetupState, dependencies: Dependencies): P
   );
 }
 
-/** A kubelet may not list nodes. A worker always has the masters' nodes beside it. */
+/**
+ * Reports whether another node could take this node's Pods. A worker assumes so, because its kubelet may not list
+ * nodes, and the masters' nodes always exist.
+ */
 async function hasOtherNode({ request: { name, role } }: SetupState): Promise<boolean> {
   if (role === 'worker') return true;
   const nodes = await listAll<Node>(connect(adminAccess(MASTER)).read, '/api/v1/nodes');

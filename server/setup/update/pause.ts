@@ -8,7 +8,7 @@ import type { Role } from '../model.ts';
 import { connectAsKubelet } from '../node-api.ts';
 import { MASTER_RETRIES } from '../wait.ts';
 
-/** The responses of a master of 0.6.0, which lacks the path. */
+/** The statuses with which a master rejects `PAUSE_PATH` if it does not serve it, as in release 0.6.0. */
 const UNKNOWN_PATH = [403, 404];
 
 /** Reports whether the controllers are paused, so that nothing would replace an evicted Pod. Errors: ExitError. */

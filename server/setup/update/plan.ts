@@ -143,7 +143,10 @@ function checkNode(state: SetupState, missing: MissingPackages): readonly Findin
   ]);
 }
 
-/** The node works with its edited files, so they do not stop an update. */
+/**
+ * Returns a plan that leaves edited files alone, with a warning for each. The node works with them, so they do not stop
+ * an update.
+ */
 function withoutEdited({ facts }: SetupState, findings: readonly Finding[], stages: readonly Stage[]): Plan {
   const writes = stages.flatMap(({ steps }) => steps).filter((step) => step.type === 'write');
   const kept = writes.flatMap(({ path }) =>
@@ -152,7 +155,10 @@ function withoutEdited({ facts }: SetupState, findings: readonly Finding[], stag
   return { findings: [...findings, ...kept], stages: allowedStages(facts, stages) };
 }
 
-/** In a file that the user has edited, only the addresses change. A master is not ready until most have moved. */
+/**
+ * Returns the steps that restart the services with the new addresses. In a file that the user has edited, only the
+ * addresses change. The steps do not wait for a master, which is not ready until most have moved.
+ */
 function moveSteps({ request, facts, cluster }: SetupState, nodeIp: string): readonly Step[] {
   const urls = cluster.apiUrls.join();
   const master = [
@@ -175,7 +181,10 @@ function moveSteps({ request, facts, cluster }: SetupState, nodeIp: string): rea
   ];
 }
 
-/** kubeadm removes a flag that 1.35 has dropped only if the upgrade skips no release. */
+/**
+ * Returns the steps that upgrade the kubelet's configuration. They also remove a flag that 1.35 has dropped, which
+ * kubeadm does only if the upgrade skips no release.
+ */
 const upgradeSteps = ({ request: { ignored } }: SetupState): readonly Step[] => [
   run('kubeadm', 'upgrade', 'node', ...when(ignored.length > 0, `--ignore-preflight-errors=${ignored.join()}`)),
   edit(NODE.kubeletFlags, / ?--pod-infra-container-image=[^\s"]+/, ''),

@@ -19,7 +19,10 @@ export async function returnToService(request: Request, print: Print): Promise<v
     print(`It was cordoned before, and stays so until you run kubectl uncordon ${name}.`);
 }
 
-/** The Node stays ready for a while after its kubelet has failed to start, so this needs a new heartbeat. */
+/**
+ * Waits for a new heartbeat of the kubelet, with the installed version. The Node's readiness proves nothing, because it
+ * lasts for a while after the kubelet has failed to start.
+ */
 async function awaitKubelet(name: string, print: Print): Promise<void> {
   const { read } = connectAsKubelet();
   const installed = versionIn(await query('kubelet', '--version'))?.join();

@@ -124,7 +124,10 @@ class Voter {
     return samples.map((sample) => this.#withVerdict(sample, this.#seedOf(sample)?.seed));
   }
 
-  /** A repaired plugin may keep its key ID. It then decrypts the samples, but not the seed from before the repair. */
+  /**
+   * Checks that the plugin can decrypt this master's seed, and otherwise discards the seed and fails. A repaired plugin
+   * may keep its key ID. It then decrypts the samples, but not the seed from before the repair.
+   */
   async #verify(own: Seed): Promise<void> {
     this.#isOwnVerified ||= (await this.#plugin.open(own.wrapped)) !== undefined;
     if (this.#isOwnVerified) return;

@@ -52,7 +52,10 @@ export const giveUp = (machine: MasterMachine, { confirm, print }: GiveUpOptions
     });
   });
 
-/** The missing key may be in a master's own file, or in a change that is under way. */
+/**
+ * Fails unless all masters use the same encryption keys. Otherwise the missing key may be in a master's own file, or in
+ * a change that is under way.
+ */
 function assertSameKeys(io: RolloutIo, { state, current }: Settled): void {
   const other = state.masters.find(({ report }) => report?.differences.includes(PROVIDER_CONFIG));
   if (other !== undefined)
@@ -64,7 +67,7 @@ function assertSameKeys(io: RolloutIo, { state, current }: Settled): void {
     throw createFailure('the masters are changing their keys; repeat this command afterwards');
 }
 
-/** What only this machine cannot decrypt is no loss. */
+/** Fails if another master can use a KMS key that this machine cannot. Such a key is not lost. */
 async function assertPluginAgrees({ kv }: RolloutIo, name: string): Promise<void> {
   for (const { provider, keyId, readers, rejecters } of await readRejectedKeys(kv))
     if (rejecters.includes(name) && readers.length > 0)
@@ -73,7 +76,10 @@ async function assertPluginAgrees({ kv }: RolloutIo, name: string): Promise<void
       );
 }
 
-/** The code covers the objects, so that it confirms only those that the operator has seen. */
+/**
+ * Returns the code that confirms a loss. It covers the objects, so that it confirms only those that the operator has
+ * seen.
+ */
 const codeOf = (loss: Loss): string => hash('sha256', JSON.stringify([loss.title, namesOf(loss)])).slice(0, 12);
 
 const ADVICE: Readonly<Record<Loss['fault'], readonly [alternative: string, condition: string]>> = {
@@ -115,7 +121,10 @@ async function accept(loss: Loss, cluster: Cluster): Promise<void> {
   cluster.print(`Deleted ${counted(await deleteObjects(loss.objects), 'object')}.`);
 }
 
-/** The first change also restarts the API servers, so that none can write with a seed of the KMS afterwards. */
+/**
+ * Removes a lost KMS provider from the cluster's settings. The first change also restarts the API servers, so that none
+ * can write with a seed of the KMS afterwards.
+ */
 async function leaveKms(loss: Loss & { readonly provider: string }, cluster: Cluster): Promise<void> {
   const { provider } = loss;
   const { machine, settled, print } = cluster;

@@ -79,8 +79,9 @@ function switchMasters(
 }
 
 /**
- * Until its last master had changed, the cluster accepted objects that use the old release. Now it no longer does, so
- * this check is conclusive. Those objects are still intact, and the masters return to them.
+ * Checks the objects again after all masters have changed, and returns to the old release if any needs it. The cluster
+ * has accepted such objects until its last master changed, so only this check is conclusive. Those objects are still
+ * intact.
  */
 export async function finishUpgrade(io: UpgradeIo, step: Step): Promise<Upgrade> {
   const findings = await settleUpgrade(io, step);

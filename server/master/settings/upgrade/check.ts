@@ -130,7 +130,10 @@ export async function objectsOf(
   };
 }
 
-/** Many programs list every kind that discovery shows, and do without one that goes away, so a caller is no blocker. */
+/**
+ * Returns a warning for each user who has recently used a kind that goes away. It is no blocker, because many programs
+ * list every kind that discovery shows, and do without one that is missing.
+ */
 function findCallers(answers: readonly (UsageReport | UsageGap)[], transition: Transition): readonly Finding[] {
   const lost = KINDS.filter((kind) => goesAway(kind, transition)).map(callerResource);
   const calls = answers

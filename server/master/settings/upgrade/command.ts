@@ -85,7 +85,10 @@ async function askServers(machine: MasterMachine, kv: KvClient): ReturnType<Upgr
   return new Map((await Promise.all(answers)).flat());
 }
 
-/** `kubeadm join` and `kubeadm upgrade node` read the control plane's version here. */
+/**
+ * Writes the release into kubeadm's ConfigMap, where `kubeadm join` and `kubeadm upgrade node` read the control plane's
+ * version.
+ */
 function publishToKubeadm(machine: MasterMachine, release: Release): Promise<void> {
   return editConfigMap(apiOf(machine), 'kube-system/kubeadm-config', (data) => {
     const document = yaml().parseDocument(data['ClusterConfiguration'] ?? '');

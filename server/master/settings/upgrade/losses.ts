@@ -66,7 +66,10 @@ export function lossFinderOf(kind: ResourceDefinition, transition: Transition): 
   };
 }
 
-/** A revision holds the template of a StatefulSet or DaemonSet, as data that nobody has validated. */
+/**
+ * Returns a function that finds the lost fields in a ControllerRevision. A revision holds the template of a StatefulSet
+ * or DaemonSet, as data that was never validated.
+ */
 function revisionLossFinder(transition: Transition): FindLoss {
   return (revision) => {
     const template = at(revision, 'data', 'spec', 'template');
@@ -83,7 +86,10 @@ function findRejected(object: KubeObject, before: ResourceDefinition, after: Res
   return invalid.filter((field) => !earlier.includes(field));
 }
 
-/** `kind` is as the release before the change has it. */
+/**
+ * Returns the fields that an object would lose, and whether only defaults or its status have filled them. `kind` is the
+ * definition in the release before the change.
+ */
 function findLostFields(kind: ResourceDefinition, object: KubeObject, transition: Transition): Loss | undefined {
   if (findLost(kind, object, transition).length === 0) return undefined;
   const rest = copyJson(object);
@@ -100,7 +106,10 @@ function findLostFields(kind: ResourceDefinition, object: KubeObject, transition
 const isPublished = ({ kind, spec }: KubeObject): boolean =>
   kind === 'ClusterTrustBundle' && isObject(spec) && spec['signerName'] === SERVING_SIGNER;
 
-/** The API servers register each version that they serve, and never remove such an APIService. */
+/**
+ * Reports whether an APIService registers a built-in version that goes away. The API servers register each version that
+ * they serve, and never remove such an APIService.
+ */
 function registersLostVersion({ metadata }: KubeObject, transition: Transition): boolean {
   if (metadata?.labels?.['kube-aggregator.kubernetes.io/automanaged'] !== 'onstart') return false;
   const kinds = KINDS.filter(({ group, version }) => `${version}.${group}` === metadata.name);
@@ -112,7 +121,10 @@ function registersLostVersion({ metadata }: KubeObject, transition: Transition):
 
 const isStatus = (field: string): boolean => field.startsWith('status');
 
-/** A status keeps the fields of a gate that is off, as in Kubernetes, because a kubelet or a driver may rely on them. */
+/**
+ * Returns the fields of an object that the change makes unavailable. A status keeps the fields of a gate that is off,
+ * as in Kubernetes, because a kubelet or a driver may rely on them.
+ */
 function findLost(
   { schema }: ResourceDefinition,
   object: KubeObject,

@@ -89,7 +89,10 @@ export async function surveyObjects(objects: Objects): Promise<Survey> {
   return { blockers, warnings, leftovers };
 }
 
-/** A change toward a node that is unsupported already only helps. */
+/**
+ * Yields the findings for a node whose kubelet or runtime does not fit the new release. A change toward the version of
+ * a node that is unsupported already is no finding, because it only helps.
+ */
 function* checkNode(node: Node, subject: string, transition: Transition): Iterable<Finding> {
   const skew = findSkew(node, transition.to.release);
   if (skew !== undefined && skew.isTooOld !== goesBack(transition)) yield blocker('kubelet', subject, skew.message);

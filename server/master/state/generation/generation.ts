@@ -128,7 +128,10 @@ export function merge(own: Generation, other: Generation): Generation {
 export const reconcile = (stored: Generation, copy: Generation = stored): Generation =>
   supersedes(copy, stored) ? copy : merge(stored, copy);
 
-/** The order makes the result the same on all masters, and keeps the ID of the first generation. */
+/**
+ * Returns the union of two lists of IDs, sorted and bounded. The order makes the result the same on all masters, and
+ * keeps the ID of the first generation.
+ */
 const unite = (a: readonly string[], b: readonly string[]): readonly string[] =>
   [...new Set([...a, ...b])].sort().slice(-GENERATION_LIMITS.ids);
 

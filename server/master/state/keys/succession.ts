@@ -12,7 +12,10 @@ export interface Succession {
   readonly newestMs: number;
 }
 
-/** The dates give the order even on a wrong clock: masters can rotate only at a time at which their CA is valid. */
+/**
+ * Returns the dates that order a set of CAs among the rotations. They do so even on a wrong clock, because masters can
+ * rotate only at a time at which their CA is valid.
+ */
 export function successionOf(authorities: Authorities): Succession {
   const times = certificatesIn(authorities['ca.crt']).map(({ subject, validFrom }) =>
     ROTATED_SUBJECT.test(subject) ? Date.parse(validFrom) : 0,

@@ -7,8 +7,9 @@ import { applyChanges, textIn, type Values } from './values.ts';
 export const RELEASE_FLAG = 'emulated-version';
 
 /**
- * Its name among the values, which omit the default release. Keelson 0.3.0 serves only that one, and does not start with
- * a name that it does not know. Under the flag's name, its own flag would override the cluster's value.
+ * The key of the Kubernetes release in the settings' values, which omit the default release. It differs from the flag's
+ * name on purpose. A master of Keelson 0.3.0 serves only the default release: an unknown key stops its start, whereas
+ * under the flag's name, its own flag would override the cluster's value.
  */
 export const RELEASE_KEY = 'kubernetes-release';
 
