@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import { judgeSuccessor, type PeriodAges, type Succession } from '../../../base/quorum-period.ts';
 import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
@@ -144,6 +145,7 @@ export class GenerationGuard {
   }
 
   async #decide(): Promise<void> {
+    assert(!this.#isFenced, 'a master that has fenced itself outlives no successor');
     const host = this.#host;
     const known = this.#peers.map(({ generation }) => generation).reduce(merge, generationOf(host));
     for (const [id, { generation }] of this.#threats) if (!threatens(generation, known)) this.#threats.delete(id);

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { assert } from '../../../base/assert.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
@@ -10,6 +11,7 @@ import {
   type Lineage,
   merge,
   reconcile,
+  supersedes,
   threatens,
 } from '../state/generation/generation.ts';
 import { readGeneration, writeGeneration } from '../state/generation/records.ts';
@@ -104,7 +106,12 @@ export async function fenceSelf(
   const own = generationOf(host);
   const ordered = found.toSorted((a, b) => a.number - b.number);
   const successors = [...new Map(ordered.map((each) => [each.id, each])).values()];
-  const [latest = own] = ordered.slice(-1);
+  const latest = ordered.at(-1);
+  assert(latest !== undefined, 'a master fences itself only for a successor');
+  assert(
+    found.every((other) => supersedes(other, own)),
+    'a successor has a higher number, and names this generation',
+  );
   await keep(host, { successors }).catch((err: unknown) => host.logger.error({ err }, 'cannot record the successor'));
   // A cluster that has run on answers by outliving the successor, which lifts the mark at the next start.
   const running = peers.find(({ generation, hasQuorum }) => hasQuorum && generation.id === own.id);

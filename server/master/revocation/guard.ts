@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isPrimary, type WorkerSlot } from '../../../apiserver/composition/worker.ts';
 import type { CertificateFields } from '../../../apiserver/http/client-certificate.ts';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
+import { assert } from '../../../base/assert.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Logger } from '../../../io/interfaces.ts';
@@ -124,6 +125,7 @@ export class MasterGuard implements CertificateGuard {
       serializable: true,
     });
     if (this.#revision !== REVOCATIONS.revisionIn(seen)) await this.#merge(dropRevoked);
+    assert(this.#revision >= 0, 'a master reports only revocations that it enforces');
     if (workers !== undefined) {
       workers.enforcedRevision = this.#revision;
       if (!isPrimary(workers) || workers.enforcedByOthers < this.#revision) return;
@@ -146,8 +148,11 @@ export class MasterGuard implements CertificateGuard {
   async #merge(dropRevoked: () => void): Promise<void> {
     const { kv, logger, machine } = this.#master;
     const { value: stored = [], revision } = await REVOCATIONS.read(kv);
-    const lost = missingFrom(stored, this.#revocations, machine.clock.wallMs());
+    const enforced = this.#revocations;
+    const nowMs = machine.clock.wallMs();
+    const lost = missingFrom(stored, enforced, nowMs);
     this.#revocations = [...stored, ...lost];
+    assert(missingFrom(this.#revocations, enforced, nowMs).length === 0, 'a revocation ends only by expiring');
     this.#covers = indexRevocations(this.#revocations);
     dropRevoked();
     if (
@@ -163,6 +168,10 @@ export class MasterGuard implements CertificateGuard {
     const batch = this.#pending.slice(0, LIMITS.recordsPerRound);
     if (batch.length > 0 && !(await recordCertificates(kv, batch)))
       logger.warn({ limit: LIMITS.certificates }, 'the list of client certificates is full');
+    assert(
+      batch.every((each, i) => each === this.#pending[i]),
+      'only recorded certificates leave the queue',
+    );
     this.#pending.splice(0, batch.length);
   }
 }

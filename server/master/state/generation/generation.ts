@@ -1,4 +1,5 @@
 import type { TimelineWriter } from '../../../../backup/archive.ts';
+import { assert } from '../../../../base/assert.ts';
 import type { Random } from '../../../../base/random.ts';
 import { GENERATION_LIMITS } from '../generation/limits.ts';
 
@@ -77,7 +78,10 @@ export function beginGeneration(
 ): Generation {
   const id = Math.floor(nowMs).toString(16).padStart(12, '0') + random.uint32().toString(16).padStart(8, '0');
   const urls = [...new Set(formerUrls)].slice(0, GENERATION_LIMITS.formerUrls);
-  return overtake({ ...FIRST, id, formerUrls: urls }, [FIRST, ...known], nowMs);
+  const begun = overtake({ ...FIRST, id, formerUrls: urls }, [FIRST, ...known], nowMs);
+  assert(!begun.predecessors.includes(id), 'a generation does not replace itself');
+  assert(begun.outlived.length === 0, 'a new generation yields to each of its successors');
+  return begun;
 }
 
 /** Returns `own` as the successor of `others`. */
