@@ -3,8 +3,8 @@ import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
 import { MemoryBudget } from '../io/memory-budget.ts';
 import { COMMAND_FORMAT, type CommandOptions } from '../proto/command.ts';
-import { type CommandBody, costOf, growsAuth } from '../proto/command-rules.ts';
-import { AlarmType, type HashKVResponse, type ResponseHeader } from '../proto/gen/etcd.ts';
+import type { CommandBody } from '../proto/command-rules.ts';
+import type { HashKVResponse, ResponseHeader } from '../proto/gen/etcd.ts';
 import { encodeConfChange } from '../raft/conf-change.ts';
 import type { ConfChange, RaftStatus } from '../raft/types.ts';
 import type { BackendView } from '../storage/backend/backend.ts';
@@ -15,11 +15,11 @@ import type { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
 import type { Fitness } from './background/fitness.ts';
 import type { LeaseKeeper } from './background/lease-keeper.ts';
+import { Admission } from './clients/admission.ts';
 import { atLeader, type LeaderWork } from './clients/at-leader.ts';
 import { type Deadline, deadlineOf, withDeadline } from './clients/deadline.ts';
 import { hashKv } from './clients/hash-kv.ts';
 import { publishAttributes } from './clients/publish.ts';
-import { Reserve } from './clients/reserve.ts';
 import { Upstream } from './clients/upstream.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import { yieldingView } from './clients/yielding-view.ts';
@@ -27,6 +27,7 @@ import type { MemberFoundation } from './components.ts';
 import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from './config.ts';
 import type { MemberContext } from './context.ts';
 import { handOver, moveLeader } from './hand-over.ts';
+import { announceStart, stopComponents } from './lifecycle.ts';
 import { MEMBER_LIMITS } from './limits.ts';
 import type { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
@@ -86,7 +87,7 @@ export class Member implements LocalMember {
   readonly upstream: Upstream = new Upstream(this);
   readonly #context: MemberContext;
   readonly #lock: { release(): Promise<void> };
-  readonly #reserve: Reserve | undefined;
+  readonly #admission: Admission;
   #stopping: Promise<void> | undefined;
   #state: 'running' | 'stopping' | 'stopped' = 'running';
   readonly #peerAddresses: string[] = [];
@@ -109,7 +110,7 @@ export class Member implements LocalMember {
     this.name = config.name;
     this.#lock = from.lock;
     this.#context = new MemberAssembly(this, from);
-    this.#reserve = config.reserve && new Reserve(config.reserve, this.#context);
+    this.#admission = new Admission(this.#context);
     this.ended = this.#context.events.ended;
   }
 
@@ -304,39 +305,7 @@ export class Member implements LocalMember {
     } catch (error) {
       return Promise.reject(error);
     }
-    if (this.#reserve?.covers(body)) return this.#reserve.propose(body, deadline, options);
-    const { background } = this.#context;
-    if (background.isMemoryShort && (costOf(body) > 0 || growsAuth(body)))
-      return this.#proposeWhenShort(body, deadline, options);
-    return this.#propose(body, deadline, options);
-  }
-
-  /** Waits for the leader's verdict on a shortage of memory, so that a burst of writes cannot outrun the alarm. */
-  async #proposeWhenShort(body: CommandBody, deadline: Deadline, options?: CommandOptions): Promise<Applied> {
-    const { verdict } = this.#context.background;
-    if (verdict !== undefined) await withDeadline(this.io.clock, deadline, verdict);
-    this.assertRunning();
-    // As in etcd, the alarm itself does not stop changes of users and roles.
-    if (growsAuth(body) && this.machine.alarms(AlarmType.NOSPACE).length > 0) throw new StoreError('NO_SPACE');
-    return this.#propose(body, deadline, options);
-  }
-
-  #propose(body: CommandBody, deadline: Deadline, options?: CommandOptions): Promise<Applied> {
-    const isRefused = this.machine.refusal(body, this.config.quotaBytes ?? 0) !== undefined;
-    if (isRefused) return this.#proposeWhenAccepted(body, deadline, options);
-    return this.#context.proposals
-      .propose(body, deadline, options)
-      .then((applied) => this.#withQuotaAlarm(body, applied));
-  }
-
-  async #proposeWhenAccepted(body: CommandBody, deadline: Deadline, options?: CommandOptions): Promise<Applied> {
-    await this.#assertAccepted(body, deadline);
-    return this.#withQuotaAlarm(body, await this.#context.proposals.propose(body, deadline, options));
-  }
-
-  #withQuotaAlarm(body: CommandBody, applied: Applied): Applied | Promise<Applied> {
-    const isFull = applied.outcome.type === 'error' && applied.outcome.error.code === 'NO_SPACE';
-    return isFull ? this.#raiseAlarmIfFull(body).then(() => applied) : applied;
+    return this.#admission.propose(body, deadline, options);
   }
 
   /** Proposes a membership change together with its member record. Errors: as for `propose`. */
@@ -447,24 +416,8 @@ export class Member implements LocalMember {
   /** Starts listening and running. Called once by startMember. */
   async begin(): Promise<void> {
     await this.#listen();
-    const { events, opened, founding, replica, checkpointer } = this.#context;
-    events.setPeers();
-    const { machine, raftState, repairedBytes, rebuilt, damage, loaded } = opened;
-    if (repairedBytes > 0) events.report({ type: 'repaired', tornBytes: repairedBytes });
-    if (rebuilt !== undefined) events.report({ type: 'rebuilt', ...rebuilt });
-    const replayed = Math.max(0, raftState.hardState.commit - machine.applied);
-    events.report({
-      type: 'started',
-      clusterId: this.clusterId,
-      memberId: this.id,
-      applied: machine.applied,
-      replayed,
-      fromCheckpoint: loaded.checkpoint !== undefined,
-    });
-    damage.listen((error) => {
-      checkpointer.damaged();
-      events.fence(damageText(error));
-    });
+    const { events, founding, replica } = this.#context;
+    announceStart(this.#context);
     if (this.isFounded) this.takePart();
     else founding.start();
     replica.compact();
@@ -510,52 +463,8 @@ export class Member implements LocalMember {
       await handOver(this.#context);
     }
     this.#state = 'stopped';
-    const stopped = new StoreError('STOPPED');
-    const context = this.#context;
-    const { opened } = context;
-    context.founding.stop();
-    const isDriven = context.driver.stop();
-    context.proposals.failAll(stopped);
-    context.reads.stop();
-    this.watches.stop();
-    if (isClean) await context.checkpointer.settle(isDriven);
-    await Promise.all([isDriven, context.peers.close(), context.replica.stop(), context.founding.amended]);
-    await context.compactor.stop();
-    await context.reclaimer.stop();
-    await context.snapshots.close();
-    await context.scrubber.stop();
-    await context.checkpointer.stop({ saves: isClean });
-    await context.background.olderMembers.recorded;
-    await opened.wal.close().catch(() => undefined);
-    await opened.backends.close().catch(() => undefined);
+    await stopComponents(this.#context, { isClean });
     await this.#lock.release();
-    context.events.report({ type: 'stopped' });
+    this.#context.events.report({ type: 'stopped' });
   }
-
-  /**
-   * Keeps a command that would be rejected out of the log. It rechecks after a read barrier, because the client may
-   * have learned from another member that space is available again. Without a quorum the command stays rejected, and
-   * definitely has no effect. Errors: NO_SPACE, CORRUPT.
-   */
-  async #assertAccepted(body: CommandBody, deadline: Deadline): Promise<void> {
-    await this.#context.reads.barrier(deadline).catch(() => undefined);
-    const refusal = this.machine.refusal(body, this.config.quotaBytes ?? 0);
-    if (refusal === undefined) return;
-    if (refusal.code === 'NO_SPACE') await this.#raiseAlarmIfFull(body);
-    throw refusal;
-  }
-
-  /**
-   * Raises the NOSPACE alarm if a write exceeds this member's quota. The whole cluster then rejects commands that add
-   * data until space is available or an operator disarms the alarm.
-   */
-  async #raiseAlarmIfFull(body: CommandBody): Promise<void> {
-    const { quotaBytes = 0 } = this.config;
-    if (quotaBytes > 0 && this.machine.size().usedBytes + costOf(body) >= quotaBytes)
-      await this.#context.background.exceeded();
-  }
-}
-
-function damageText(error: Error): string {
-  return `${error.message}. Start this member again: it then takes its state from another one`;
 }
