@@ -16,7 +16,7 @@ import {
 import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
 import { hashOf, run } from '../../server/setup/steps.ts';
-import { withAddresses } from '../../server/setup/update/move.ts';
+import { decideMove, withAddresses } from '../../server/setup/update/move.ts';
 import { planKeelson, planNode, type Stale } from '../../server/setup/update/plan.ts';
 import { readPackageFlag, readUpdate } from '../../server/setup/update/request.ts';
 import { EMPTY_MACHINE, factsAfter, REQUESTS, setupStateOf, stepsOf } from './setup-kit.ts';
@@ -229,4 +229,17 @@ test('a machine moves only to an address that it has', async () => {
 test("the request for a kubelet's certificate is valid", () => {
   const parsed = parseCertificateRequest(Buffer.from(createRequest({ commonName: 'system:node:n1' }).requestPem));
   assert.equal('subject' in parsed ? parsed.subject.commonName : parsed.problem, 'system:node:n1');
+});
+
+test('a move begins with new addresses, and continues where an earlier run has stopped', () => {
+  const { cluster } = setupStateOf(REQUESTS['the first master'], EMPTY_MACHINE);
+  const moved = { ...cluster, apiUrls: ['https://192.0.2.9:6443'] };
+  for (const [move, addressed, phase] of [
+    [undefined, cluster, 'none'],
+    [undefined, moved, 'files'],
+    ['files', cluster, 'files'],
+    ['pods', cluster, 'pods'],
+    ['pods', moved, 'files'],
+  ] as const)
+    assert.equal(decideMove({ cluster, move }, addressed).phase, phase);
 });
