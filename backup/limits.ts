@@ -89,7 +89,7 @@ export const CLOCK_LIMITS = {
   overMs: 600_000,
   /** How long the archive is watched for a cluster that writes all the time, and the pause between two listings. */
   watchMs: 2000,
-  lookMs: 250,
+  pollMs: 250,
   /** The heartbeat of masters, for which their restore has to wait. */
   masterHeartbeatMs: 10_000,
   /** The time that a heartbeat may take to appear in the archive. */

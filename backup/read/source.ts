@@ -24,7 +24,7 @@ export async function findRunningSource(archive: Archive, watch: SourceWatch): P
   if (ageMs > CLOCK_LIMITS.overMs) return undefined;
   const untilMs = clock.nowMs() + quietMs;
   for (let isLast = false; !isLast; ) {
-    await sleep(clock, CLOCK_LIMITS.lookMs);
+    await sleep(clock, CLOCK_LIMITS.pollMs);
     // A slow look that ends after the deadline may show the archive as it was long before.
     isLast = clock.nowMs() >= untilMs;
     for (const [i, each] of watched.entries()) {

@@ -321,7 +321,7 @@ export class Archiver {
     const urgentMs = this.#backlog.sinceMs(known?.index ?? 0) ?? Number.POSITIVE_INFINITY;
     const expectsUpload = this.#clock.nowMs() - urgentMs >= 2 * segmentMs;
     const isCurrent = known?.isWhole === true && known.index >= this.#tail.start.index && !expectsUpload;
-    const isDue = this.#witness.needsLook() || (!isCurrent && this.#clock.nowMs() >= this.#followAtMs);
+    const isDue = this.#witness.needsProbe() || (!isCurrent && this.#clock.nowMs() >= this.#followAtMs);
     if (this.#jobs.log.error === undefined && !isDue) return;
     this.#followAtMs = this.#clock.nowMs() + followerMs;
     const upload = known && (await this.#locator.followLeader(known));

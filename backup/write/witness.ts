@@ -42,7 +42,7 @@ export class Witness {
   }
 
   /** Reports whether the archive must be checked again. Call it at every tick. */
-  needsLook(): boolean {
+  needsProbe(): boolean {
     const { heartbeatMs, followerMs } = this.#limits;
     const pauseMs = this.#sinceMs(this.#lookedAtMs);
     if (this.seesLeader) {

@@ -45,20 +45,20 @@ export const readArchived = async (access: ArchiveAccess): Promise<Archived> => 
  * successor's first object is known in advance.
  */
 export class ArchiveWatch {
-  #last: (Listed & { readonly subject: string; readonly looks: number }) | undefined;
+  #last: (Listed & { readonly subject: string; readonly probes: number }) | undefined;
 
   /** Errors: ArchiveError. */
   async read(access: ArchiveAccess): Promise<Archived> {
-    const { looksPerListing, looksPerMinor } = GENERATION_LIMITS;
+    const { probesPerListing, probesPerMinor } = GENERATION_LIMITS;
     const [last, subject] = [this.#last, `${access.own?.id} ${access.sealKey}`];
     this.forget();
-    if (last?.subject === subject && last.sentinels.length > 0 && last.looks < looksPerListing) {
-      const due = last.sentinels.filter(({ isMinor }) => isMinor !== true || last.looks % looksPerMinor === 0);
+    if (last?.subject === subject && last.sentinels.length > 0 && last.probes < probesPerListing) {
+      const due = last.sentinels.filter(({ isMinor }) => isMinor !== true || last.probes % probesPerMinor === 0);
       // A failure may concern only one folder, which the listing tolerates.
       const found = await Promise.all(due.map(({ name }) => readSmall(access.store, name).catch(() => null)));
-      if (due.every(({ content }, i) => content === found[i])) this.#last = { ...last, looks: last.looks + 1 };
+      if (due.every(({ content }, i) => content === found[i])) this.#last = { ...last, probes: last.probes + 1 };
     }
-    this.#last ??= { ...(await listArchived(access)), subject, looks: 1 };
+    this.#last ??= { ...(await listArchived(access)), subject, probes: 1 };
     return this.#last.archived;
   }
 

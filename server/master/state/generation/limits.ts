@@ -11,8 +11,8 @@ export const GENERATION_LIMITS = {
   visitMs: 5_000,
   readArchiveMs: 10_000,
   /** Of those probes, one in so many lists the archive in any case, and one in so many reads the minor names too. */
-  looksPerListing: 360,
-  looksPerMinor: 12,
+  probesPerListing: 360,
+  probesPerMinor: 12,
   /** How long after its start a generation makes those visits. The addresses then have other uses. */
   visitsEndMs: 30 * 24 * 3_600_000,
   ...SUCCESSION_LIMITS,
