@@ -131,7 +131,10 @@ export class Proposals {
     if (term > this.#appliedTerm) this.#retryEarlierTerms(term);
   }
 
-  /** Terms never decrease along a log, so a command of an earlier term that is not applied by now never will be. */
+  /**
+   * Proposes again the pending commands of terms before `term`. Terms never decrease along a log, so such a command
+   * that is not applied by now never will be.
+   */
   #retryEarlierTerms(term: Term): void {
     this.#appliedTerm = term;
     const isLost = (pending: Pending): boolean => pending.isBoundToTerm && pending.term < term;

@@ -112,7 +112,7 @@ function itemsOf(values: Values, name: string): Items {
   return name === 'api-audiences' && items.length === 0 ? itemsOf(values, 'service-account-issuer') : items;
 }
 
-/** Events expire within an hour, so they may move at any time. */
+/** Returns the resources that are in other stores. It omits Events, which expire within an hour and so may move. */
 const movedResources = (overrides: Items): string =>
   overrides
     .map((override) => override.replace(/#.*/, ''))

@@ -247,7 +247,7 @@ export function storeAccess(
   };
 }
 
-/** Exists while `keelson snapshot restore` fills the directory. */
+/** Returns the path of a marker that exists while `keelson snapshot restore` fills the directory. */
 export const restoringFileOf = ({ root }: MasterPaths): string => join(root, 'restoring');
 
 /** Returns the file that has the flags of `keelson server --restore` until the first start is complete. */
