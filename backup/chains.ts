@@ -61,7 +61,8 @@ export function holesOf({ bases, segments, gaps }: Objects): readonly Hole[] {
 
 /** Returns the newest object of a timeline, whether or not a chain reaches it. */
 export function headOf({ bases, segments }: Pick<Objects, 'bases' | 'segments'>): Base | Segment | undefined {
-  const [base, segment] = [bases.at(-1), segments.at(-1)];
+  const base = bases.at(-1);
+  const segment = segments.at(-1);
   return base === undefined || (segment !== undefined && isLater(segment, base)) ? segment : base;
 }
 

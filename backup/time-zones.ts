@@ -79,7 +79,8 @@ function namedZone(timeZone: string): ZoneMeaning | undefined {
 
 function abbreviatedZone(name: string, nowMs: number): ZoneMeaning | undefined {
   const year = new Date(nowMs).getUTCFullYear();
-  const [januaryMs, julyMs] = [localZone(Date.UTC(year, 0)), localZone(Date.UTC(year, 6))];
+  const januaryMs = localZone(Date.UTC(year, 0));
+  const julyMs = localZone(Date.UTC(year, 6));
   const localName = new Intl.DateTimeFormat().resolvedOptions().timeZone ?? '';
   const meanings = ABBREVIATIONS.flatMap(([text, hours, zones]) => {
     const names = text.split(' ');

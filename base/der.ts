@@ -42,7 +42,8 @@ const MAX_LENGTH_BYTES = 4;
 
 /** Returns the element that begins at `start`. Errors: DerError. */
 export function derElement(bytes: Uint8Array, start = 0): DerElement {
-  const [tag, first] = [bytes[start], bytes[start + 1]];
+  const tag = bytes[start];
+  const first = bytes[start + 1];
   // 0x80 is an indefinite length, which DER forbids.
   if (tag === undefined || first === undefined || first === 0x80) throw new DerError();
   if ((tag & 0x1f) === 0x1f) throw new DerError('asn1: structure error: tag of more than one byte');

@@ -58,7 +58,8 @@ function matchingRuns(search: Search, inA: LineRange, inB: LineRange): readonly 
 /** The equal lines at the start and at the end of two ranges. */
 function commonEnds({ a, b }: Search, [fromA, toA]: LineRange, [fromB, toB]: LineRange): readonly Match[] {
   const most = Math.min(toA - fromA, toB - fromB);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < most && a[fromA + head] === b[fromB + head]) head++;
   while (head + tail < most && a[toA - 1 - tail] === b[toB - 1 - tail]) tail++;
   const ends = [
@@ -90,7 +91,8 @@ function longestMatch(search: Search, [fromA, toA]: LineRange, [fromB, toB]: Lin
 
 function stepsOf(matches: readonly Match[]): readonly DiffStep[] {
   const steps: DiffStep[] = [];
-  let [a, b] = [0, 0];
+  let a = 0;
+  let b = 0;
   for (const match of matches) {
     if (a < match.a || b < match.b) steps.push({ isEqual: false, a: [a, match.a], b: [b, match.b] });
     [a, b] = [match.a + match.size, match.b + match.size];

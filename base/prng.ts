@@ -21,7 +21,10 @@ function xoshiro128(seed: number): () => number {
     z = Math.imul(z ^ (z >>> 13), 0xc2b2ae35);
     return (z ^ (z >>> 16)) | 0;
   };
-  let [a, b, c, d] = [next(), next(), next(), next() | 1];
+  let a = next();
+  let b = next();
+  let c = next();
+  let d = next() | 1;
   return () => {
     const times5 = Math.imul(b, 5);
     const result = Math.imul((times5 << 7) | (times5 >>> 25), 9) >>> 0;

@@ -50,7 +50,10 @@ export class Random {
 
   /** A random UUID (RFC 9562, version 4). */
   uuid(): string {
-    const [a, b, c, d] = [this.#uint32(), this.#uint32(), this.#uint32(), this.#uint32()];
+    const a = this.#uint32();
+    const b = this.#uint32();
+    const c = this.#uint32();
+    const d = this.#uint32();
     const version = (b & 0xffff0fff) | 0x4000;
     const variant = (c & 0x3fffffff) | 0x80000000;
     return `${hex(a)}-${hex(version >>> 16, 2)}-${hex(version, 2)}-${hex(variant >>> 16, 2)}-${hex(variant, 2)}${hex(d)}`;

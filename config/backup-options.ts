@@ -59,7 +59,8 @@ export function backupSettings(settings: Settings, environment: Environment): Ar
   // Elsewhere 0 often means no limit, and here it would delete all history.
   if (allMs === 0)
     throw new UsageError('--backup-keep-all must be positive; omit it to keep everything', 'backup-keep-all');
-  const [daily, monthly] = [settings.get('backup-keep-daily'), settings.get('backup-keep-monthly')];
+  const daily = settings.get('backup-keep-daily');
+  const monthly = settings.get('backup-keep-monthly');
   return { ...archive, retention: { allMs, daily, monthly } };
 }
 

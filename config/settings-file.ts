@@ -38,11 +38,14 @@ export function readSettingsFile(
   const further = documents.slice(1).find((document) => !isYamlNull(document));
   if (isStrict && further !== undefined) reject(`${path} line ${further.line}`, 'only one YAML document is allowed');
   const inputs = new Map<string, Input>();
-  const [unknown, repeated, short]: [string[], string[], string[]] = [[], [], []];
+  const unknown: string[] = [];
+  const repeated: string[] = [];
+  const short: string[] = [];
   const seen = new Set<string>();
   for (const setting of settings) {
     const { keys, value, place } = setting;
-    const [shown, name] = [keys.join('.'), nameOf(keys)];
+    const shown = keys.join('.');
+    const name = nameOf(keys);
     if (isStrict) assertTakesEffect(setting, { table, seen });
     if (seen.has(shown)) repeated.push(shown);
     if (!setting.isMerged) seen.add(shown);
@@ -67,7 +70,8 @@ function assertTakesEffect(
   { keys, value, place, isAnchored }: YamlSetting,
   { table, seen }: { readonly table: Table; readonly seen: ReadonlySet<string> },
 ): void {
-  const [shown, name] = [keys.join('.'), nameOf(keys)];
+  const shown = keys.join('.');
+  const name = nameOf(keys);
   if (seen.has(shown) && !isEtcdKey(name)) reject(place, `"${shown}" is set twice`);
   if (isYamlNull(value) || RETIRED_KEYS.includes(shown)) return;
   if (name === 'config-file') reject(place, 'a file cannot name another file');

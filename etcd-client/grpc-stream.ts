@@ -205,7 +205,8 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
 
   #abandon(code: number, text: string): void {
     if (this.#isOver) return;
-    const [session, stream] = [this.#session, this.#stream];
+    const session = this.#session;
+    const stream = this.#stream;
     if (stream === undefined) this.#channel.leave(this);
     this.#over({ code, text, isUnprocessed: stream === undefined });
     if (stream === undefined || session === undefined) return;

@@ -64,7 +64,8 @@ export class Pause {
 
   /** Ends the current pause, if there is one, within `delayMs`. */
   shorten(delayMs: number): void {
-    const [current, endMs] = [this.#current, this.#clock.nowMs() + delayMs];
+    const current = this.#current;
+    const endMs = this.#clock.nowMs() + delayMs;
     if (current === undefined || current.endMs <= endMs) return;
     current.cancel();
     current.endMs = endMs;

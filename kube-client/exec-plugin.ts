@@ -91,7 +91,9 @@ function parseOutput(output: string, { apiVersion }: ExecPlugin): ExecCredential
   }
   if (textAt(value, 'apiVersion') !== apiVersion) throw new Error(`its output is no ExecCredential of ${apiVersion}`);
   const field = (name: string): string => textAt(value, 'status', name);
-  const [token, cert, key] = [field('token'), field('clientCertificateData'), field('clientKeyData')];
+  const token = field('token');
+  const cert = field('clientCertificateData');
+  const key = field('clientKeyData');
   if ((cert === '') !== (key === '') || token + cert === '')
     throw new Error('its output needs a token, or a certificate with its key');
   const expiry = field('expirationTimestamp');

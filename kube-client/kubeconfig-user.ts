@@ -64,7 +64,8 @@ function readImpersonation(user: Entry): Record<string, string[]> {
 function readExec(user: Entry, cluster: Entry & ClusterFields): ExecPlugin {
   const field = (name: string): string => textAt(user.value, 'exec', name);
   const createError = (problem: string): Error => user.file.createError(`user "${user.name}": exec.${problem}`);
-  const [command, apiVersion] = [field('command'), field('apiVersion')];
+  const command = field('command');
+  const apiVersion = field('apiVersion');
   if (command === '') throw createError('command is required');
   const isBeta = apiVersion === `${EXEC_GROUP}/v1beta1`;
   if (!isBeta && apiVersion !== `${EXEC_GROUP}/v1`) throw createError(`apiVersion must be ${EXEC_GROUP}/v1 or v1beta1`);

@@ -147,7 +147,8 @@ function send(api: KubeClient, step: RevertStep, dryRun: boolean): Promise<ApiAn
 /** Reports whether a newer plan does what the user has seen: it keeps all that has changed in between. */
 function isSameStep(shown: RevertStep, next: RevertStep): boolean {
   if (idOf(next) !== idOf(shown) || !isCovered(shown, next)) return false;
-  const [[oldCurrent, oldWanted], [current, wanted]] = [objectsOf(shown), objectsOf(next)];
+  const [oldCurrent, oldWanted] = objectsOf(shown);
+  const [current, wanted] = objectsOf(next);
   const changes = changesBetween(oldCurrent, current);
   if (shown.action === 'delete') return changes.every(({ path }) => /^status\b/.test(path));
   return isDeepStrictEqual(new Set(changes), new Set(changesBetween(oldWanted, wanted)));

@@ -14,7 +14,8 @@ export function proxyFor(url: URL, environment: NodeJS.ProcessEnv): URL | undefi
   const variable = (name: string): string => environment[name] || environment[name.toLowerCase()] || '';
   const proxy = variable(url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
   if (proxy === '') return undefined;
-  const [host, port] = [hostOf(url), String(portOf(url))];
+  const host = hostOf(url);
+  const port = String(portOf(url));
   const exceptions = ['127.0.0.0/8', '::1', ...variable('NO_PROXY').toLowerCase().split(',')];
   if (host === 'localhost' || exceptions.some((entry) => covers(entry.trim(), host, port))) return undefined;
   const written = proxy.includes('://') ? proxy : `http://${proxy}`;

@@ -24,13 +24,12 @@ export function parseCertificateFacts(bytes: Buffer): CertificateFacts | undefin
     // The fields that are sequences: the algorithm, the issuer, the validity, the subject and the key.
     const key = fields.filter(({ tag }) => tag === Tag.SEQUENCE)[4];
     const extensions = parseExtensions(fields.find(({ tag }) => tag === EXTENSIONS_TAG)?.children ?? []);
-    const [constraints, names] = [extensions.get(BASIC_CONSTRAINTS), extensions.get(ALTERNATIVE_NAMES)];
+    const constraints = extensions.get(BASIC_CONSTRAINTS);
+    const names = extensions.get(ALTERNATIVE_NAMES);
     const [flag] = constraints === undefined ? [] : itemsOf(parseDer(constraints), Tag.SEQUENCE);
     const certificate = parseCertificate(bytes);
-    const [notBeforeMs, notAfterMs] = [
-      Date.parse(certificate?.validFrom ?? ''),
-      Date.parse(certificate?.validTo ?? ''),
-    ];
+    const notBeforeMs = Date.parse(certificate?.validFrom ?? '');
+    const notAfterMs = Date.parse(certificate?.validTo ?? '');
     if (key === undefined || Number.isNaN(notBeforeMs + notAfterMs)) return undefined;
     return {
       isCa: flag?.tag === Tag.BOOLEAN && flag.content[0] === 0xff,

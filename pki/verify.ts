@@ -30,7 +30,8 @@ export const isKeyOfBundle = (keyPem: string, bundlePem: string): boolean =>
 /** Reports whether `bundlePem` verifies the signatures of the first certificate in `pem`, and of its roots. */
 export const isSignedWithin = (pem: string, bundlePem: string): boolean =>
   holds(['signature', pem, bundlePem], () => {
-    const [certificates, issuers] = [certificatesIn(pem), certificatesIn(bundlePem)];
+    const certificates = certificatesIn(pem);
+    const issuers = certificatesIn(bundlePem);
     const checked = certificates.filter((each, i) => i === 0 || each.checkIssued(each));
     return checked.length > 0 && checked.every((each) => issuers.some(({ publicKey }) => each.verify(publicKey)));
   });

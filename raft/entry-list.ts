@@ -6,7 +6,10 @@ import type { Entry } from './types.ts';
 const FIRST_CAPACITY = 256;
 /** Fields per settled entry: term, whether it is a membership change, and the address and length of its data. */
 const NUMBERS = 4;
-const [TERM, IS_CONF, ADDRESS, LENGTH] = [0, 1, 2, 3] as const;
+const TERM = 0;
+const IS_CONF = 1;
+const ADDRESS = 2;
+const LENGTH = 3;
 /** Minimum number of entries to settle at once. */
 const MIN_SETTLE_BATCH = 64;
 

@@ -6,6 +6,7 @@ import process from 'node:process';
 import { checkCaches } from './caches.mjs';
 import { checkLayers, checkRules } from './layers.mjs';
 import { checkMessages } from './messages.mjs';
+import { checkPairs } from './pairs.mjs';
 import { checkSpreads } from './spreads.mjs';
 import { checkCosts } from './test/costs.mjs';
 import { checkTypedReads } from './typed-reads.mjs';
@@ -65,6 +66,7 @@ const results = [
   step('unused code', () => run(bin('knip'), '--no-progress', '--no-config-hints')),
   step('layers', () => report([...checkRules(root), ...checkLayers(root)])),
   step('spreads', () => report(checkSpreads(root))),
+  step('paired declarations', () => report(checkPairs(root))),
   step('caches', () => report(checkCaches(root))),
   step('messages', () => report(checkMessages(root))),
   step('costs of the tests', () => report(checkCosts())),

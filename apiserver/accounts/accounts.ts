@@ -148,7 +148,8 @@ export class Accounts {
 
   /** Returns the use of the accounts that matter to other workers. The thread's time and the memory bound their number. */
   heaviest(): ReadonlyMap<string, AccountUse> {
-    const [uses, nowMs] = [new Map<string, AccountUse>(), this.clock.nowMs()];
+    const uses = new Map<string, AccountUse>();
+    const nowMs = this.clock.nowMs();
     for (const [name, account] of this.#accounts) {
       const { heldBytes, unsentBytes } = account;
       const recentMs = account.flow('requests').usedMs(nowMs);

@@ -155,7 +155,8 @@ export class Shortages implements GrowthGuard {
     if (this.#surveyed !== undefined && atMs - this.#surveyed.atMs < SHORTAGE_LIMITS.sampleMs) return this.#surveyed;
     const { stored: namespaces, added } = this.storedBytes().namespaces;
     for (const [namespace, sizeBytes] of added) addTo(namespaces, namespace, sizeBytes);
-    const [largestBytes, heaviestBytes] = [largestOf(namespaces), largestOf(this.#authors.totals)];
+    const largestBytes = largestOf(namespaces);
+    const heaviestBytes = largestOf(this.#authors.totals);
     return (this.#surveyed = { atMs, namespaces, largestBytes, heaviestBytes });
   }
 

@@ -13,7 +13,9 @@ const USER = 'user ';
 /** Sums up what this server knows about the stored bytes. */
 export function sumStoredBytes(cached: CachedBytes, authors: Authors): StoredBytes {
   const table = (): TableBytes => ({ stored: new Map(), added: new Map() });
-  const [users, namespaces, resources] = [table(), table(), table()];
+  const users = table();
+  const namespaces = table();
+  const resources = table();
   for (const [resource, byNamespace] of cached) {
     for (const [namespace, sizeBytes] of byNamespace) {
       addTo(namespaces.stored, namespace, sizeBytes);

@@ -172,7 +172,8 @@ function checkQuota(quota: ResourceQuota, charge: Charge, nowMs: number): Verdic
   const { rules, object } = charge;
   const none: Amounts = new Map();
   const name = quota.metadata.name ?? '';
-  const [hard, used] = [parseAmounts(quota.status.hard), parseAmounts(quota.status.used)];
+  const hard = parseAmounts(quota.status.hard);
+  const used = parseAmounts(quota.status.used);
   const bounds = [...hard.keys()].filter(rules.isBound).sort();
   const problem = rules.problem?.(bounds, object);
   if (problem !== undefined) return { refusal: `failed quota: ${name}: ${problem}`, amounts: none };

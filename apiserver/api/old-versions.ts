@@ -48,7 +48,8 @@ const onLabel = (operator: string): LabelSelector => ({ matchExpressions: [{ key
 function convertBudget(object: KubeObject, version: string): KubeObject {
   const { spec } = object as PodDisruptionBudget;
   if (spec.selector === undefined) return object;
-  const [nothing, everything] = [onLabel('Exists'), onLabel('DoesNotExist')];
+  const nothing = onLabel('Exists');
+  const everything = onLabel('DoesNotExist');
   const [empty, marked] = version === 'v1' ? [nothing, everything] : [everything, nothing];
   if (same(spec.selector, {})) spec.selector = empty;
   else if (same(spec.selector, marked)) spec.selector = {};

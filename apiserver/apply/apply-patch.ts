@@ -53,7 +53,8 @@ export function* applyPatch(
 }
 
 function checkPatch(kind: ManagedKind, patch: KubeObject): void {
-  const [apiVersion, name] = [textAt(patch, 'apiVersion'), textAt(patch, 'kind')];
+  const apiVersion = textAt(patch, 'apiVersion');
+  const name = textAt(patch, 'kind');
   const type = `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${name}`;
   if (apiVersion !== kind.apiVersion || name !== kind.kind) throw badRequest(`invalid object type: ${type}`);
   if (isObject(patch.metadata) && (patch.metadata.managedFields ?? null) !== null)

@@ -64,7 +64,8 @@ class Walk {
       set.add(wholeSet(schema, value as Json));
       return;
     }
-    const [was, is] = [formOf(before), formOf(after)];
+    const was = formOf(before);
+    const is = formOf(after);
     if (was !== undefined && is !== undefined && was !== is) {
       this.#inForm(schema, was, before, null);
       this.#inForm(schema, is, null, after);
@@ -80,7 +81,8 @@ class Walk {
   }
 
   #maps(schema: Schema, before: Json, after: Json): void {
-    const [old, next] = [isObject(before) ? before : {}, isObject(after) ? after : {}];
+    const old = isObject(before) ? before : {};
+    const next = isObject(after) ? after : {};
     for (const name in next) {
       const value = ownOf(old, name);
       // A list that is always written is null when empty, but sending `[]` is a change that its manager owns.
@@ -111,7 +113,8 @@ class Walk {
   }
 
   #lists(schema: Schema, keys: readonly string[], before: Json | undefined, after: Json | undefined): void {
-    const [old, next] = [itemsOf(schema, keys, before), itemsOf(schema, keys, after)];
+    const old = itemsOf(schema, keys, before);
+    const next = itemsOf(schema, keys, after);
     for (const [element, items] of old) this.#items(schema, element, items, next.get(element) ?? []);
     for (const [element, items] of next) if (!old.has(element)) this.#items(schema, element, [], items);
   }

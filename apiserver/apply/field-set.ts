@@ -131,7 +131,8 @@ function mergeChildren(a: FieldSet, b: FieldSet, isInSet: boolean): FieldSet {
   let out: Building | undefined;
   for (const element in a) {
     if (element === SELF) continue;
-    const [left, right] = [a[element] as FieldSet, b[element]];
+    const left = a[element] as FieldSet;
+    const right = b[element];
     (out ??= nodeFor(element, isInSet))[element] =
       right === undefined || right === left ? left : mergeChildren(left, right, isMember(left) || isMember(right));
   }
@@ -146,7 +147,8 @@ export function contains(a: FieldSet, b: FieldSet): boolean {
   if (a === b) return true;
   for (const element in b) {
     if (element === SELF) continue;
-    const [left, right] = [a[element], b[element] as FieldSet];
+    const left = a[element];
+    const right = b[element] as FieldSet;
     if (left === undefined || (isMember(right) && !isMember(left)) || !contains(left, right)) return false;
   }
   return true;
@@ -169,7 +171,8 @@ export function isSameSet(a: FieldSet, b: FieldSet): boolean {
 export function overlaps(a: FieldSet, b: FieldSet): boolean {
   if (b === NO_FIELDS) return false;
   for (const element in a) {
-    const [left, right] = [a[element] as FieldSet, b[element]];
+    const left = a[element] as FieldSet;
+    const right = b[element];
     if (element === SELF || right === undefined) continue;
     if ((isMember(left) && isMember(right)) || overlaps(left, right)) return true;
   }
@@ -183,7 +186,8 @@ export const intersection = (a: FieldSet, b: FieldSet): FieldSet =>
 function common(a: FieldSet, b: FieldSet, isInSet: boolean): FieldSet | undefined {
   let out: Building | undefined;
   for (const element in a) {
-    const [left, right] = [a[element] as FieldSet, b[element]];
+    const left = a[element] as FieldSet;
+    const right = b[element];
     if (element === SELF || right === undefined) continue;
     const inner = common(left, right, isMember(left) && isMember(right));
     if (inner !== undefined) (out ??= nodeFor(element, isInSet))[element] = inner;
@@ -200,7 +204,8 @@ export function difference(a: FieldSet, b: FieldSet, { whole = false }: { readon
 function without(a: FieldSet, b: FieldSet, whole: boolean, isInSet: boolean): FieldSet | undefined {
   let out: Building | undefined;
   for (const element in a) {
-    const [left, right] = [a[element] as FieldSet, b[element]];
+    const left = a[element] as FieldSet;
+    const right = b[element];
     const isTaken = right !== undefined && isMember(right);
     if (element === SELF || (isTaken && whole)) continue;
     const inner = right === undefined ? left : without(left, right, whole, isMember(left) && !isTaken);

@@ -31,7 +31,8 @@ function mergeValues(schema: Schema, live: Json | undefined, patch: Json | undef
 
 /** Returns null if the merged map is empty on both sides. */
 function mergeMaps(schema: Schema, live: Json, patch: Json): Json | undefined {
-  const [under, over] = [isObject(live) ? live : {}, isObject(patch) ? patch : {}];
+  const under = isObject(live) ? live : {};
+  const over = isObject(patch) ? patch : {};
   const merged: JsonObject = { ...under };
   for (const name in over) {
     const value = mergeValues(fieldSchema(schema, name) ?? {}, ownOf(under, name), over[name]);
@@ -43,7 +44,8 @@ function mergeMaps(schema: Schema, live: Json, patch: Json): Json | undefined {
 
 function mergeLists(schema: Schema, live: Json, patch: Json): Json | undefined {
   const keys = listKeys(schema) ?? [];
-  const [under, over] = [itemsOf(schema, keys, live), itemsOf(schema, keys, patch)];
+  const under = itemsOf(schema, keys, live);
+  const over = itemsOf(schema, keys, patch);
   const merged: Json[] = [];
   const items = isArray(live) ? live : [];
   const elements =
@@ -67,13 +69,17 @@ function mergeLists(schema: Schema, live: Json, patch: Json): Json | undefined {
  * preceded.
  */
 function mergedOrder(live: readonly PathElement[], patch: readonly PathElement[]): readonly PathElement[] {
-  const [inLive, inPatch] = [new Set(live), new Set(patch)];
+  const inLive = new Set(live);
+  const inPatch = new Set(patch);
   const shared = patch.filter((element) => inLive.has(element));
   const order: PathElement[] = [];
   const placed = new Set<PathElement>();
-  let [l, p, s] = [0, 0, 0];
+  let l = 0;
+  let p = 0;
+  let s = 0;
   while (l < live.length || p < patch.length) {
-    const [left, right] = [live[l], patch[p]];
+    const left = live[l];
+    const right = patch[p];
     if (left !== undefined && right !== undefined) {
       if (left === right) {
         order.push(left);

@@ -71,7 +71,8 @@ const changedIn = ({ modified, added, removed }: Comparison): Changed => ({
 });
 
 function compareIn(kind: ManagedKind, apiVersion: string, before: KubeObject, after: KubeObject): Changed | undefined {
-  const [old, next] = [kind.inVersion(before, apiVersion), kind.inVersion(after, apiVersion)];
+  const old = kind.inVersion(before, apiVersion);
+  const next = kind.inVersion(after, apiVersion);
   return old === undefined || next === undefined
     ? undefined
     : changedIn(filtered(compare(next.schema, old.object, next.object), kind.reset));

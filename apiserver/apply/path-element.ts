@@ -94,7 +94,8 @@ export function sortElements(elements: PathElement[]): readonly PathElement[] {
   if (elements.length < 2 || elements.every((element) => element[0] === 'f')) return elements.sort();
   return elements
     .map((element) => {
-      const [type, text] = [element.charAt(0), element.slice(2)];
+      const type = element.charAt(0);
+      const text = element.slice(2);
       const value = type === 'f' ? text : readJson(text);
       return {
         element,
@@ -121,7 +122,8 @@ function compareKeys(keysA: Keys, keysB: Keys): number {
 
 /** Orders numbers before strings, and strings before booleans. Source: value.Compare. */
 function compareValues(a: Json, b: Json): number {
-  const [rankA, rankB] = [rankOf(a), rankOf(b)];
+  const rankA = rankOf(a);
+  const rankB = rankOf(b);
   if (rankA !== rankB) return rankA - rankB;
   if (typeof a === 'string') return compareTexts(a, b as string);
   return typeof a === 'object' || b === null || typeof b === 'object' ? 0 : Number(a > b) - Number(a < b);

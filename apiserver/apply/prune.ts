@@ -51,7 +51,8 @@ function* addBackOwned(
   for (const version of new Set([firstVersion, ...byVersion.keys()])) {
     yield;
     const fields = unionOf((byVersion.get(version) ?? []).map((manager) => manager.fields));
-    const [whole, left] = [kind.inVersion(merged, version), kind.inVersion(result, version)];
+    const whole = kind.inVersion(merged, version);
+    const left = kind.inVersion(result, version);
     if (whole === undefined || left === undefined || isEmpty(fields)) continue;
     result = yield* withOwned(whole.schema, whole.object, left.object, fields);
   }

@@ -71,7 +71,8 @@ function matcherOf(schema: Schema, value: Json): Matcher {
     const fields = names.map((name) => matcherOf(fieldSchema(schema, name) ?? {}, value[name] as Json));
     return mapMatcher(names, fields);
   }
-  const [list, keys] = [value as Json[], listKeys(schema) ?? []];
+  const list = value as Json[];
+  const keys = listKeys(schema) ?? [];
   // The set says nothing about the size of items that share a key.
   if (itemsOf(schema, keys, list).size < list.length) return never;
   return listMatcher(list.map((item) => itemMatcher(keys, keysOf(keys, item), matcherOf(itemSchema(schema), item))));

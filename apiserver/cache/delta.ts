@@ -33,7 +33,8 @@ export class DeltaEncoder {
     const { model } = this;
     const anchors = (this.#anchors ??= anchorsOf(this.#view));
     const view = viewOf(bytes);
-    let [encoded, size] = [0, 0];
+    let encoded = 0;
+    let size = 0;
     const addStep = (start: number, offset: number, length: number): void => {
       size = scratch.writeUInt16LE(start - encoded, size);
       size = scratch.writeUInt16LE(offset, size);

@@ -66,7 +66,8 @@ export type Strictness = 'new' | 'stored' | 'lenient';
 
 /** Returns the dotted name (`a.b.c`) of a chain of fields, or undefined for a very long one and any other node. */
 export function qualifiedName(node: Node | undefined): string | undefined {
-  let [first, fields] = [node, ''];
+  let first = node;
+  let fields = '';
   for (; first?.kind === 'select' && first.mode === 'value'; first = first.operand) {
     fields = `.${first.field}${fields}`;
     if (fields.length > CEL_LIMITS.qualifiedNameLength) return undefined;

@@ -92,7 +92,8 @@ function equalObjects(a: Data, b: Data): boolean {
 const equalMaps = (a: Dictionary, b: Dictionary): boolean =>
   a.size === b.size &&
   a.keys().every((key) => {
-    const [one, other] = [a.get(key), b.get(key)];
+    const one = a.get(key);
+    const other = b.get(key);
     return one !== undefined && other !== undefined && equal(one, other);
   });
 
@@ -104,7 +105,8 @@ export const isNumber = (value: Value): value is bigint | number | Uint =>
  * double as the nearest double.
  */
 export function compareNumbers(a: bigint | number | Uint, b: bigint | number | Uint): number {
-  const [one, other] = [a instanceof Uint ? a.value : a, b instanceof Uint ? b.value : b];
+  const one = a instanceof Uint ? a.value : a;
+  const other = b instanceof Uint ? b.value : b;
   const [left, right] = typeof one === typeof other ? [one, other] : [Number(one), Number(other)];
   return left < right ? -1 : left > right ? 1 : left <= right ? 0 : Number.NaN;
 }

@@ -194,7 +194,8 @@ class Estimator {
   }
 
   #argument(node: Node): Argument {
-    const [type, path] = [this.#type(node), this.#path(node)];
+    const type = this.#type(node);
+    const path = this.#path(node);
     return {
       type,
       size: this.#size(node) ?? UNKNOWN,
@@ -205,13 +206,15 @@ class Estimator {
   }
 
   #copySizes(to: Node, from: Node): void {
-    const [size, entries] = [this.#size(from), this.#entriesOf(from)];
+    const size = this.#size(from);
+    const entries = this.#entriesOf(from);
     if (size !== undefined) this.#sizes.set(to, size);
     if (entries !== undefined) this.#entries.set(to, entries);
   }
 
   #joinEntries(to: Node, a: Node | undefined, b: Node | undefined): void {
-    const [one, other] = [a && this.#entriesOf(a), b && this.#entriesOf(b)];
+    const one = a && this.#entriesOf(a);
+    const other = b && this.#entriesOf(b);
     if (one === undefined || other === undefined) return;
     this.#entries.set(to, { of: one.of, key: union(one.key, other.key), value: union(one.value, other.value) });
   }

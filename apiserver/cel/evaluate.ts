@@ -175,7 +175,8 @@ class Compiler {
     const runs = entries.map(({ key, value, optional }) => [this.run(key), this.run(value), optional] as const);
     return (frame) => {
       const pairs = runs.flatMap(([key, value, optional]): readonly (readonly [Value, Value])[] => {
-        const [name, found] = [key(frame), value(frame)];
+        const name = key(frame);
+        const found = value(frame);
         if (!optional) return [[name, found]];
         return found instanceof Optional && found.value !== undefined ? [[name, found.value]] : [];
       });

@@ -72,7 +72,8 @@ export const existing =
 /** Like `related`, for a kind with very many objects. The controller starts before all existing ones are visited. */
 export function relatedInSlices<T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch {
   return (caches) => {
-    const [cache, changes] = [caches.of(shape), changesOf(shape, keysOf)(caches)];
+    const cache = caches.of(shape);
+    const changes = changesOf(shape, keysOf)(caches);
     if (cache === undefined || changes === undefined) return undefined;
     const currentKeys = ({ namespace, name }: Key, onError: (error: unknown) => void): readonly Key[] => {
       try {
@@ -103,7 +104,8 @@ export function prepared<T extends Stored>(
   prepare: (objects: Informer<T>) => (() => void) | undefined,
 ): Watch {
   return (caches) => {
-    const [cache, source] = [caches.of(shape), watch(caches)];
+    const cache = caches.of(shape);
+    const source = watch(caches);
     return cache && source && { ...source, prepare: () => prepare(cache) };
   };
 }

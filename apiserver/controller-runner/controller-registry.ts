@@ -149,7 +149,8 @@ export class ControllerRegistry implements Registry {
     try {
       if (!skips.includes('authorization')) await authorize(this.#parts.authorizer, info, user, audit);
       await charge?.nextSlice();
-      const [query, signal] = [new URLSearchParams(), new Cancellation()];
+      const query = new URLSearchParams();
+      const signal = new Cancellation();
       const result = await write({
         info,
         user,

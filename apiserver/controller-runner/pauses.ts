@@ -41,7 +41,9 @@ export class Pauses {
 
   async #follow(program: string, tools: Tools): Promise<void> {
     const lease = tools.get(leaseShape, LEASE_NAMESPACE, program);
-    const [claim, known, nowMs] = [claimOf(lease), this.#claims.get(program), tools.clock.nowMs()];
+    const claim = claimOf(lease);
+    const known = this.#claims.get(program);
+    const nowMs = tools.clock.nowMs();
     if (lease === undefined || claim === undefined) return this.#end(program);
     const endsAtMs = known?.renewal === claim.renewal ? known.endsAtMs : nowMs + claim.durationMs;
     if (endsAtMs <= nowMs) {

@@ -30,7 +30,8 @@ export class QueueMetrics {
       help: 'Number of keys whose reconciliation failed.',
     });
     const histogram = { ...shared, buckets: BUCKETS };
-    const [waited, worked] = ['Time that keys spent in the queue.', 'Time that processing a key took.'];
+    const waited = 'Time that keys spent in the queue.';
+    const worked = 'Time that processing a key took.';
     this.#waited = new Histogram({ ...histogram, name: 'workqueue_queue_duration_seconds', help: waited });
     this.#worked = new Histogram({ ...histogram, name: 'workqueue_work_duration_seconds', help: worked });
     const queues = this.#queues;

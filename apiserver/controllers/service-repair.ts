@@ -42,7 +42,8 @@ export class ServiceRepair {
   /** Runs one full pass. Errors: ApiError from the store. */
   async run(): Promise<void> {
     const { registry } = this.#services;
-    const [held, taken] = [registry.cache(serviceKind), registry.cache(ipAddresses)];
+    const held = registry.cache(serviceKind);
+    const taken = registry.cache(ipAddresses);
     await Promise.all([held.ready(), taken.ready()]);
     const usedPorts = await this.#ports.used();
     // Read the addresses first, so that a Service that allocates one later is still found among the Services.

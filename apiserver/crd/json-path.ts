@@ -97,7 +97,8 @@ function passes(item: Json, { left, operator, right }: Filter, budget: Budget): 
   const lefts = follow([item], left, budget);
   if (operator === '') return lefts.length > 0;
   const rights = follow([item], right, budget);
-  const [a, b] = [lefts[0], rights[0]];
+  const a = lefts[0];
+  const b = rights[0];
   if (a === undefined || b === undefined) return false;
   if (lefts.length > 1 || rights.length > 1) throw new JsonPathError('can only compare one element at a time');
   const kind = kindOf(a, left);

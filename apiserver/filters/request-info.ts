@@ -76,7 +76,8 @@ export function parseRequest(method: string, path: string, query: URLSearchParam
 }
 
 function segmentsOf(path: string): readonly string[] {
-  let [start, end] = [0, path.length];
+  let start = 0;
+  let end = path.length;
   while (path[start] === '/') start++;
   while (end > start && path[end - 1] === '/') end--;
   return start === end ? [] : path.slice(start, end).split('/');

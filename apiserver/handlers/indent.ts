@@ -1,4 +1,9 @@
-const [QUOTE, BACKSLASH, COMMA, COLON, SPACE, NEWLINE] = [0x22, 0x5c, 0x2c, 0x3a, 0x20, 0x0a];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const SPACE = 0x20;
+const NEWLINE = 0x0a;
 const opens = (byte: number): boolean => byte === 0x5b || byte === 0x7b;
 const closes = (byte: number): boolean => byte === 0x5d || byte === 0x7d;
 
@@ -16,7 +21,10 @@ export function indentJson(json: Buffer, depth: number, maxBytes: number): Buffe
 
 /** Returns the size of the result, and writes all but its spaces to `out`. */
 function write(json: Buffer, firstDepth: number, out: Buffer | undefined): number {
-  let [at, depth, previous, isInString] = [0, firstDepth, 0, false];
+  let at = 0;
+  let depth = firstDepth;
+  let previous = 0;
+  let isInString = false;
   for (let i = 0; i < json.length; i++) {
     const byte = json[i] as number;
     if (isInString) {

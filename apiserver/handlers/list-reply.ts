@@ -189,7 +189,8 @@ async function protobufList(
   await pacer.each(objects, (object) => {
     itemsBytes += itemOf(object).length;
   });
-  const [head, tail] = [protobufListHead(form, meta, itemsBytes), ENVELOPE_TAIL];
+  const head = protobufListHead(form, meta, itemsBytes);
+  const tail = ENVELOPE_TAIL;
   const itemAt = (index: number): Item => wholeItem(itemOf(objects[index] as CachedObject));
   const binary = { head, separator: NOTHING, tail, count: objects.length, itemAt };
   return { binary, sizeBytes: head.length + itemsBytes + tail.length };

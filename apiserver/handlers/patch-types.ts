@@ -105,7 +105,9 @@ function operationFaults(patch: Json, mismatch: (found: Json, into: string) => A
 function checkOperations(patch: Source | undefined, schema: Schema): void {
   for (const operation of patch?.type === 'array' ? patch.items : []) {
     const members = new Map(operation.type === 'object' ? operation.members : []);
-    const [op, path, value] = [members.get('op'), members.get('path'), members.get('value')];
+    const op = members.get('op');
+    const path = members.get('path');
+    const value = members.get('value');
     if (op === undefined || path === undefined || value === undefined) continue;
     if (sourceValue(op) !== 'add' && sourceValue(op) !== 'replace') continue;
     let place: SchemaPlace | undefined = rootPlace(schema);

@@ -25,7 +25,8 @@ export const partialObjectMetadata: Schema = kind(
 );
 
 /** The tags of the length-delimited fields 1 and 2. In a list, they are its metadata and its items. */
-const [FIRST, SECOND] = [(1 << 3) | 2, (2 << 3) | 2];
+const FIRST = (1 << 3) | 2;
+const SECOND = (2 << 3) | 2;
 
 /** Encodes one JSON document of the given shape, or a Status. */
 export function documentInProtobuf(json: Buffer, schema: Schema): Buffer {

@@ -138,7 +138,8 @@ function fromQuery(query: URLSearchParams): Options {
   const grace = integer(query, 'gracePeriodSeconds');
   const orphan = flag(query, 'orphanDependents');
   const policy = query.get('propagationPolicy');
-  const [uid, resourceVersion] = [query.get('uid') ?? undefined, query.get('resourceVersion') ?? undefined];
+  const uid = query.get('uid') ?? undefined;
+  const resourceVersion = query.get('resourceVersion') ?? undefined;
   return {
     dryRun: query.getAll('dryRun'),
     [UNSAFE_OPTION]: flag(query, UNSAFE_OPTION),

@@ -198,7 +198,10 @@ export class H2Request implements ApiRequest, StreamUser {
  */
 export function parseHead(streamId: number, fields: readonly HeaderField[], count: number): Head {
   const malformed = (what: string): StreamError => new StreamError(streamId, ErrorCode.PROTOCOL_ERROR, what);
-  let [method, scheme, url, authority]: (string | undefined)[] = [];
+  let method: string | undefined;
+  let scheme: string | undefined;
+  let url: string | undefined;
+  let authority: string | undefined;
   const headers: Record<string, string> = {};
   const rawHeaders: string[] = [];
   let isPastPseudo = false;
@@ -230,7 +233,8 @@ export function parseHead(streamId: number, fields: readonly HeaderField[], coun
 
 /** Trims a value as HTTP/1.1 does, so that a server to which it is forwarded reads the same one. */
 function withoutBlanks(value: string): string {
-  let [start, end] = [0, value.length];
+  let start = 0;
+  let end = value.length;
   while (start < end && isBlank(value.charCodeAt(start))) start++;
   while (start < end && isBlank(value.charCodeAt(end - 1))) end--;
   return value.slice(start, end);

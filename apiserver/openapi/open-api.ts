@@ -85,7 +85,9 @@ export class OpenApi {
   }
 
   #documentV2(): EncodedDocument {
-    const [definitions, info, remotes] = [this.#catalog.all(), this.#info, this.#remotes?.openApiV2() ?? []];
+    const definitions = this.#catalog.all();
+    const info = this.#info;
+    const remotes = this.#remotes?.openApiV2() ?? [];
     return encodedDocument(function* () {
       return withRemote(yield* documentV2(definitions, info), remotes);
     }, encodeV2);

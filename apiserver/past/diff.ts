@@ -65,7 +65,8 @@ export async function* pairsOf(
 ): AsyncGenerator<Pair> {
   if (namespace !== '' && definition.scope === 'Cluster') {
     const place = objects.locate(definition, '', namespace);
-    const [before, after] = [then && (await valueAt(then, place.key)), await valueAt(end, place.key)];
+    const before = then && (await valueAt(then, place.key));
+    const after = await valueAt(end, place.key);
     if (before?.revision !== after?.revision) yield { place, before, after };
     return;
   }

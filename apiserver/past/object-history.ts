@@ -40,7 +40,8 @@ export async function objectHistory(
   const floor = since === undefined ? undefined : (await past.locate(since)).revision;
   const steps: Step[] = [];
   const notes = new Set<string>();
-  let [sizeBytes, count] = [0, 0];
+  let sizeBytes = 0;
+  let count = 0;
   let end: string | undefined;
   for await (const state of past.states(place.key)) {
     const step = await stepOf(query, place, state, notes);

@@ -217,7 +217,8 @@ export class Past {
     this.#opened = undefined;
     const span = await entry.open(this.#parts.signal).catch(unreadable);
     // The id of a cluster derives from its flags, so an unrelated one may have had the same.
-    const [then, now] = [await this.#identityAt({ span, revision: span.to }), await this.#identityAt(this.now)];
+    const then = await this.#identityAt({ span, revision: span.to });
+    const now = await this.#identityAt(this.now);
     if (then !== undefined && then !== now) unreadable('it belongs to another cluster');
     this.#opened = { entry, span };
     return span;

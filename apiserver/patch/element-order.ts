@@ -12,7 +12,8 @@ export function orderElements(
   identity: Identity,
   { wanted, server }: { readonly wanted: readonly Json[]; readonly server: readonly Json[] },
 ): Json[] {
-  const [wantedPlaces, serverPlaces] = [placesOf(wanted, identity), placesOf(server, identity)];
+  const wantedPlaces = placesOf(wanted, identity);
+  const serverPlaces = placesOf(server, identity);
   const inWanted = (item: Json): number => wantedPlaces.get(identity(item)) ?? -1;
   const onServer = (item: Json): number => serverPlaces.get(identity(item)) ?? -1;
   const named = merged.filter((item) => inWanted(item) >= 0).sort((a, b) => inWanted(a) - inWanted(b));

@@ -125,7 +125,8 @@ class Merge {
     field: string,
     given: { readonly patch: Json | undefined; readonly order: readonly Json[]; readonly schema: Schema },
   ): void {
-    const [current, { patch, order }] = [ownOf(result, field), given];
+    const current = ownOf(result, field);
+    const { patch, order } = given;
     if (current !== undefined && !isArray(current)) throw notAList(current);
     if (patch !== undefined && !isArray(patch)) throw notAList(patch);
     const schema = propertyOf(given.schema, field);

@@ -54,7 +54,8 @@ export class Catalog {
   filtered(keep: (definition: ResourceDefinition) => boolean): Catalog {
     const view = new Catalog();
     const follow = (): void => {
-      const [had, has] = [new Set(view.all()), new Set(this.all().filter(keep))];
+      const had = new Set(view.all());
+      const has = new Set(this.all().filter(keep));
       view.replace(
         [...had].filter((one) => !has.has(one)),
         [...has].filter((one) => !had.has(one)),

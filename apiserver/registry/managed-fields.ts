@@ -136,7 +136,8 @@ export function managedView(definition: ResourceDefinition, subresource: Subreso
  * IgnoreManagedFieldsTimestampsTransformer.
  */
 export function isUnchanged(next: KubeObject, old: KubeObject): boolean {
-  const [after, before] = [next.metadata?.managedFields, old.metadata?.managedFields];
+  const after = next.metadata?.managedFields;
+  const before = old.metadata?.managedFields;
   if (!sameManagers(after, before)) return false;
   if (!sameJson(withoutManagers(next), withoutManagers(old))) return false;
   if (before !== undefined && next.metadata !== undefined) next.metadata.managedFields = before;

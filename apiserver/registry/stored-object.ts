@@ -131,7 +131,8 @@ const CURRENT: StoredVersion = {};
 
 /** A value without apiVersion or kind has those of its resource. Errors: UnreadableValue. */
 function storedVersion(storage: ResourceDefinition, apiVersion?: Json, kind?: Json): StoredVersion {
-  const [foundVersion, foundKind] = [String(apiVersion || apiVersionOf(storage)), String(kind || storage.kind)];
+  const foundVersion = String(apiVersion || apiVersionOf(storage));
+  const foundKind = String(kind || storage.kind);
   if (foundKind !== storage.kind) throw new UnreadableValue(`the kind is ${quoted(foundKind)}, not "${storage.kind}"`);
   if (foundVersion === apiVersionOf(storage)) return CURRENT;
   const version = olderVersionsOf(storage).get(foundVersion);

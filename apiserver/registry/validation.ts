@@ -120,7 +120,8 @@ function* changedMetadataErrors(
   old: KubeObject,
   subresource: PartSubresource | ViewSubresource | undefined,
 ): Steps<readonly FieldError[]> {
-  const [metadata, before] = [metaOf(next), metaOf(old)];
+  const metadata = metaOf(next);
+  const before = metaOf(old);
   const { onUpdate, onStatus } = definition.strategy.metadataChecks ?? OF_CUSTOM_RESOURCES;
   let errors = commonMetadataErrors(definition, metadata);
   yield;

@@ -57,7 +57,8 @@ function dateOf(found: ReadonlyMap<string, string>): Date | string {
     (part) => Number.parseInt(found.get(part) ?? '', 10),
   );
   const zone = found.get(ZONE[0]) ?? '';
-  const [zoneHours, zoneMinutes] = [Number(zone.slice(1, 3)), Number(zone.slice(4))];
+  const zoneHours = Number(zone.slice(1, 3));
+  const zoneMinutes = Number(zone.slice(4));
   if (month < 1 || month > 12) return 'month';
   if (hour > 23) return 'hour';
   if (minute > 59) return 'minute';

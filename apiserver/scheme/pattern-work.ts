@@ -13,7 +13,8 @@ const WORK = { instruction: 15, unicodeInstruction: 300, unicodeClass: 5_000, fo
 /** Estimates the work of compiling a pattern, in which a repetition copies its operand. */
 export function compileWork(pattern: string): number {
   const outer: number[] = [];
-  let [sum, last] = [0, 0];
+  let sum = 0;
+  let last = 0;
   for (const [token, least, most] of pattern.matchAll(TOKEN)) {
     // These may stand between an operand and its repetition.
     if (token === '\\Q\\E' || /^\(\?.*\)$/.test(token)) continue;

@@ -274,7 +274,8 @@ function tableOf(lazy: Schema): Table {
   const schema = shapeOf(lazy);
   const known = tables.get(schema);
   if (known !== undefined) return known;
-  const [fields, embedded]: [Field[][], Field[]] = [[], []];
+  const fields: Field[][] = [];
+  const embedded: Field[] = [];
   for (const planned of planOf(schema).ordered) {
     const field = fieldOf(planned);
     (planned.embedded ? embedded : (fields[field.label.length] ??= [])).push(field);

@@ -28,7 +28,8 @@ export function mergeDuplicates(root: Source, shape: Schema, faults: string[]): 
     const object: JsonObject = isObject(earlier) ? earlier : {};
     const counts = new Map<string, number>();
     for (const [name, inner] of source.members) {
-      const [member, at] = [memberOf(schema, name), memberPath(path, name)];
+      const member = memberOf(schema, name);
+      const at = memberPath(path, name);
       counts.set(name, (counts.get(name) ?? 0) + 1);
       if (counts.get(name) === (member === undefined ? 1 : 2))
         report(member === undefined ? 'unknown' : 'duplicate', at);

@@ -25,7 +25,8 @@ export function countValues(value: Json | undefined): number {
 
 /** Like `countValues` for a JSON text, which need not be valid. Repeated names count. */
 export function countJsonValues(text: string): number {
-  let [count, previous] = [0, 0];
+  let count = 0;
+  let previous = 0;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
     if (code <= 0x20) continue;

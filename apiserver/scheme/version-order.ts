@@ -3,7 +3,8 @@
  * any other form last, alphabetically. Source: apimachinery pkg/version CompareKubeAwareVersionStrings.
  */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [partsOf(a), partsOf(b)];
+  const left = partsOf(a);
+  const right = partsOf(b);
   if (left === undefined || right === undefined) {
     return left === right ? (a < b ? -1 : a > b ? 1 : 0) : left === undefined ? 1 : -1;
   }

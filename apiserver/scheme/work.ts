@@ -18,7 +18,8 @@ let Exceeded: new () => Error = WorkExceeded;
 
 /** Runs `work`, which may contain other limited work, with its own limit. Errors: `error`, and those of `work`. */
 export function limitWork<T>(work: () => T, error: new () => Error = WorkExceeded): T {
-  const [outerLeft, outerError] = [left, Exceeded];
+  const outerLeft = left;
+  const outerError = Exceeded;
   left = SCHEME_LIMITS.maxWork;
   Exceeded = error;
   try {

@@ -158,7 +158,11 @@ function* tokensOf(
   counter.addNewLine(0);
   const maxTokens = which === 'first' ? SCHEME_LIMITS.maxYamlBodyTokens : SCHEME_LIMITS.maxYamlTokens;
   const parser = new (yaml().Parser)(counter.addNewLine);
-  let [count, lexemes, items, strayTokens, previous] = [0, 0, 0, 0, ''];
+  let count = 0;
+  let lexemes = 0;
+  let items = 0;
+  let strayTokens = 0;
+  let previous = '';
   for (const lexeme of lenientLexer().lex(source)) {
     const isQuoted = lexeme.startsWith('"') && previous !== yaml().CST.SCALAR;
     // Each of these indicators stands for a value. The exact number is known only after the costly composition.

@@ -38,7 +38,8 @@ export async function checkStore(
 ): Promise<StoreCheck> {
   const root = `${options.prefix}/`;
   const resources = await storedResources(valuesUnder, options);
-  const [working, failing] = [new Set<string>(), new Set<string>()];
+  const working = new Set<string>();
+  const failing = new Set<string>();
   const problemOf = async (versions: Versions, stored: KeyValue): Promise<Problem | undefined> => {
     const encryptedWith = keyNameOf(valueBuffer(stored));
     try {

@@ -21,11 +21,9 @@ export function isTemporary(outcome: Answer | Error): boolean {
   const failure = failureIn(outcome);
   if (failure === undefined)
     return status === 429 || (status >= 500 && status !== 503) || (retryAfterSeconds(outcome) ?? 0) > 0;
-  const [reason, code, delay] = [
-    textAt(failure, 'reason'),
-    failure['code'],
-    at(failure, 'details', 'retryAfterSeconds'),
-  ];
+  const reason = textAt(failure, 'reason');
+  const code = failure['code'];
+  const delay = at(failure, 'details', 'retryAfterSeconds');
   if (code === 429 || (typeof delay === 'number' && delay > 0)) return true;
   return reason === ''
     ? code === 500 || code === 504

@@ -102,7 +102,8 @@ export type UserFields = Readonly<Record<'cert' | 'key' | 'token' | 'tokenFile' 
 /** Reads a user and the files that it names. `tokenFile` takes precedence over `token`, if it can be read. */
 export function readUser(user: Entry): UserFields {
   const { value, file } = user;
-  const [tokenFile, username] = [pathAt(user, 'tokenFile'), textAt(value, 'username')];
+  const tokenFile = pathAt(user, 'tokenFile');
+  const username = textAt(value, 'username');
   let token = textAt(value, 'token');
   try {
     if (tokenFile !== '') token = file.readFile(tokenFile, 'tokenFile').trim() || token;
@@ -110,7 +111,8 @@ export function readUser(user: Entry): UserFields {
     if (token === '') throw error;
   }
   const basic = username && `Basic ${Buffer.from(`${username}:${textAt(value, 'password')}`).toString('base64')}`;
-  const [cert, key] = [readPem(user, 'client-certificate'), readPem(user, 'client-key')];
+  const cert = readPem(user, 'client-certificate');
+  const key = readPem(user, 'client-key');
   return { cert, key, token, tokenFile, authorization: token === '' ? basic : `Bearer ${token}` };
 }
 
@@ -122,7 +124,8 @@ export function pathAt({ value, file }: Entry, ...field: readonly string[]): str
 
 /** Returns the text that a field embeds or names, or '' if there is none. */
 export function readPem(entry: Entry, field: string): string {
-  const [data, path] = [textAt(entry.value, `${field}-data`), pathAt(entry, field)];
+  const data = textAt(entry.value, `${field}-data`);
+  const path = pathAt(entry, field);
   return data === '' ? path && entry.file.readFile(path, field) : pemText(Buffer.from(data, 'base64'));
 }
 

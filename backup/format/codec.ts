@@ -30,7 +30,8 @@ export const INLINE_CODEC: Codec = {
   decompress: async (chunk) => fromStored(chunk) ?? brotliDecompressSync(chunk, decompression(chunk)),
 };
 
-const [compress, decompress] = [promisify(brotliCompress), promisify(brotliDecompress)];
+const compress = promisify(brotliCompress);
+const decompress = promisify(brotliDecompress);
 const isSmall = ({ length }: Uint8Array): boolean => length < ARCHIVE_LIMITS.inlineBytes;
 
 /** Leaves large chunks to Node's thread pool, so that clients do not wait for them. */

@@ -107,7 +107,8 @@ function checkHeader(header: Buffer, { name, owner }: Expected, keys: readonly A
     throw new ArchiveError('FOREIGN', `${name} is not an object of a Keelson archive`);
   if (crc32(header.subarray(0, AT.checksum)) !== header.readUInt32LE(AT.checksum))
     throw new ArchiveError('DAMAGED', `${name} is corrupted: its header is invalid`);
-  const [version, cipher] = [header.readUInt16LE(AT.version), header.readUInt16LE(AT.cipher)];
+  const version = header.readUInt16LE(AT.version);
+  const cipher = header.readUInt16LE(AT.cipher);
   if (version > ARCHIVE_FORMAT || cipher > CIPHER.aes256Gcm)
     throw new ArchiveError('NEWER', `${name} has archive format ${version}, cipher ${cipher}: upgrade Keelson`);
   if (owner !== undefined && header.toString('hex', AT.owner, AT.keyId) !== owner)

@@ -106,7 +106,8 @@ function isRival(earlier: Place, later: Place, target: Target): boolean {
 
 /** Reports whether the earlier timeline was written to after the later one began. */
 function outlivesStart(earlier: Listing, { timeline }: Listing): boolean {
-  const [head, recorded] = [headOf(earlier), timeline.heads?.[earlier.timeline.id]];
+  const head = headOf(earlier);
+  const recorded = timeline.heads?.[earlier.timeline.id];
   if (isSplit(earlier.timeline) || isSplit(timeline)) return false;
   if (head === undefined || earlier.timeline.number >= timeline.number || timeline.id === '') return false;
   return recorded === undefined ? head.timeMs > timeline.createdMs : isLater(head, recorded);

@@ -129,7 +129,8 @@ class Verifier {
       if (current === undefined) continue;
       const last = bases[i + 1]?.index ?? end.index;
       const own = segments.filter(({ first, index }) => index > current.mark.index && first <= last);
-      const [entries, agreedHashes] = [current.entries, current.agreedHashes];
+      const entries = current.entries;
+      const agreedHashes = current.agreedHashes;
       const isStopped = await this.#noting(current.run(own, { isBeyond: (_, next) => next.index > last }));
       for (const { message } of current.damage) this.problems.add(message);
       if (isStopped === false && current.mark.index === last)

@@ -104,7 +104,8 @@ export class FileStore implements ObjectStore {
     const file = await open(path, 'wx', 0o600);
     try {
       let pieces: Uint8Array[] = [];
-      let [heldBytes, unsyncedBytes] = [0, 0];
+      let heldBytes = 0;
+      let unsyncedBytes = 0;
       const flush = async (): Promise<void> => {
         this.#assertOpen();
         const { bytesWritten } = await file.writev(pieces);
@@ -152,7 +153,8 @@ export class FileStore implements ObjectStore {
   }
 
   async #assertMounted(): Promise<void> {
-    const [root, receipt] = [this.#root, this.#receipt];
+    const root = this.#root;
+    const receipt = this.#receipt;
     if (receipt === undefined) return;
     const has = async (name: string): Promise<boolean> => (await stat(join(root, name)).catch(ifAbsent)) !== undefined;
     if ((await has(PARTIAL)) || (await has(TIMELINES))) {

@@ -49,7 +49,8 @@ export function runAttempts<T>(send: (attempt: Attempt) => Promise<T>, options: 
     };
     const onClose = (): void => fail(new ArchiveError('UNAVAILABLE', 'the archive is closed'));
     const start = (): void => {
-      const [signal, number] = [new Cancellation(), ++count];
+      const signal = new Cancellation();
+      const number = ++count;
       const isRepeated = (): boolean => number === count && count < limit();
       const onStall = (): void => {
         if (!mayOverlap || !running.has(signal) || !isRepeated()) return;

@@ -101,7 +101,9 @@ export class S3Client {
     const hashed = { ...request, headers: { ...request.headers, ...(await checksumsOf(request, clock)) } };
     const mayOverlap = request.method !== 'POST' && request.isExclusive !== true;
     const options = { clock, random, mayOverlap, closed: this.#closed, limit: () => this.#attempts };
-    let [hasOverlapped, isRedirected, isRenewed] = [false, false, false];
+    let hasOverlapped = false;
+    let isRedirected = false;
+    let isRenewed = false;
     for (;;) {
       const region = this.#region;
       const send = async (attempt: Attempt): Promise<T> => {

@@ -112,7 +112,8 @@ export function s3Settings(url: URL, environment: Environment): S3Settings {
 function findCredentials(variable: Variables, profile: Profile): S3Credentials | RoleSource {
   const given = credentialsIn((name) => variable(name.toUpperCase()));
   if (given !== undefined) return given;
-  const [own, config] = [sectionOf(profile.credentialsFile, [profile.profile]), configOf(profile)];
+  const own = sectionOf(profile.credentialsFile, [profile.profile]);
+  const config = configOf(profile);
   const has = (name: string): boolean => own.has(name) || config.has(name);
   const assumesRole = has('role_arn') && (has('source_profile') || has('credential_source'));
   const keys = assumesRole ? undefined : (credentialsOf(own) ?? credentialsOf(config));
@@ -181,7 +182,8 @@ function credentialsOf(section: ReadonlyMap<string, string>): S3Credentials | un
 }
 
 function credentialsIn(get: (name: string) => string | undefined): S3Credentials | undefined {
-  const [accessKeyId, secretAccessKey] = [get('aws_access_key_id'), get('aws_secret_access_key')];
+  const accessKeyId = get('aws_access_key_id');
+  const secretAccessKey = get('aws_secret_access_key');
   const sessionToken = get('aws_session_token');
   if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;
   // Falling back to the next source would use another identity than the user meant.

@@ -35,7 +35,8 @@ export class BaseRequests {
 
   /** Takes over the demands so far, for a base that starts now. */
   begin(): Outcome {
-    const [flaw, waiting] = [this.flaw, this.#waiting];
+    const flaw = this.flaw;
+    const waiting = this.#waiting;
     this.#waiting = undefined;
     return {
       resolve: (base) => {

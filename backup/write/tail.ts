@@ -91,7 +91,8 @@ export class Tail {
 
   /** Returns when the entry at `index` was applied, by the monotonic clock; undefined if it is outside the tail. */
   appliedAtMs(index: number): number | undefined {
-    const [mark, block] = [this.markAt(index), this.#blocks.find(({ last }) => last.index >= index)];
+    const mark = this.markAt(index);
+    const block = this.#blocks.find(({ last }) => last.index >= index);
     return mark && block && mark.timeMs + block.offsetMs;
   }
 

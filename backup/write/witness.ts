@@ -34,7 +34,8 @@ export class Witness {
 
   /** Whether the uploads of the current leader arrive in this member's archive. */
   get seesLeader(): boolean {
-    const [member, observed] = [this.#member, this.#observed];
+    const member = this.#member;
+    const observed = this.#observed;
     const { heartbeatMs, followerMs } = this.#limits;
     if (observed === undefined || observed.term !== member.header().raftTerm) return false;
     const isRecent = this.#sinceMs(observed.atMs) <= heartbeatMs + 2 * followerMs;

@@ -39,7 +39,8 @@ export function removeCommand(): Command {
   return command.allowExcessArguments(false).action(async (which: string) => {
     const flags = parseFlags(REMOVE_FLAGS, given);
     if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
-    const [tls, user] = [tlsOf(flags), userOf(flags)];
+    const tls = tlsOf(flags);
+    const user = userOf(flags);
     const credentials = { ...(tls && { tls }), ...(user && { user }) };
     const options = { which, isDryRun: flags.get('dry-run'), print: printLine };
     if (!flags.has('endpoints')) {
@@ -47,10 +48,8 @@ export function removeCommand(): Command {
       return removeMaster(await localMachine(masterDirectory(given)), { ...options, credentials });
     }
     // --endpoints may name a store without masters.
-    const [{ clock, connect }, { removeMember }] = [
-      await localHost(),
-      await import('../../server/membership/remove.ts'),
-    ];
+    const { clock, connect } = await localHost();
+    const { removeMember } = await import('../../server/membership/remove.ts');
     await removeMember({
       ...options,
       clock,

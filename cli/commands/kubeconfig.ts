@@ -28,7 +28,8 @@ Example:
   );
   return command.allowExcessArguments(false).action(async () => {
     const flags = parseFlags(FLAGS, given);
-    const [user, server] = [given.get('user'), given.get('server')];
+    const user = given.get('user');
+    const server = given.get('server');
     if (user === '') throw new UsageError('--user is empty');
     if (user === undefined && flags.has('group')) throw new UsageError('--group needs --user');
     if (server !== undefined && !(/^https:\/\/\S+$/.test(server) && URL.canParse(server)))

@@ -31,7 +31,8 @@ export function setupCommand(exit: (code: number) => void): Command {
   const worker = leafCommand('setup worker')
     .summary('join a cluster as a node that runs applications')
     .description('Checks this machine, starts a node on it, and waits until that is ready. It can be repeated.');
-  const [ofMaster, ofWorker] = [addSettings(master, SETUP_MASTER_FLAGS), addSettings(worker, SETUP_WORKER_FLAGS)];
+  const ofMaster = addSettings(master, SETUP_MASTER_FLAGS);
+  const ofWorker = addSettings(worker, SETUP_WORKER_FLAGS);
   master.action(async () => (await load()).setUp('master', ofMaster, printLine));
   worker.action(async () => (await load()).setUp('worker', ofWorker, printLine));
   const command = new Command('setup').summary('turn this machine into a master or a worker');

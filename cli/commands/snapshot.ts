@@ -99,7 +99,8 @@ Examples:
 }
 
 async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
-  const [dataDir, flags] = [masterDirectory(given), parseFlags(RESTORE_FLAGS, given)];
+  const dataDir = masterDirectory(given);
+  const flags = parseFlags(RESTORE_FLAGS, given);
   const { planSnapshotRestore, restoreMasterSnapshot } = await import(
     '../../server/master/recovery/restore-snapshot.ts'
   );

@@ -36,7 +36,8 @@ const TOP_FLAGS = {
   timeout: { type: 'duration', help: "timeout for each server's response", default: '3s' },
 } as const;
 
-const [MIN_MS, MAX_MS] = [100, 3_600_000];
+const MIN_MS = 100;
+const MAX_MS = 3_600_000;
 
 /** `keelson top`: who is loading the control plane. */
 export function topCommand(): Command {

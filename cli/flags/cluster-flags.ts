@@ -108,6 +108,7 @@ export function connectionOf(
   const endpoints = flags.get('endpoints');
   if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
   if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
-  const [tls, user] = [tlsOf(flags), userOf(flags)];
+  const tls = tlsOf(flags);
+  const user = userOf(flags);
   return { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) };
 }

@@ -40,7 +40,8 @@ const FINALIZING: readonly WorkloadController[] = ['pv-protection', 'pvc-protect
 /** Returns the lines of a folder's file of flags. Errors: UsageError. */
 export function folderFlags(given: Given): readonly string[] {
   const flags = parseFlags(ENVTEST_FLAGS, given);
-  const [release, nodes] = [flags.get('emulated-version'), flags.get('simulated-nodes')];
+  const release = flags.get('emulated-version');
+  const nodes = flags.get('simulated-nodes');
   const controllers = flags.get('controllers') ? [`--controllers=*,${FINALIZING.join()}`] : [];
   return [
     ...(release === DEFAULT_RELEASE ? [] : [`--emulated-version=${release}`]),

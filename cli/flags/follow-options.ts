@@ -27,6 +27,7 @@ export function followSettings(given: Given): FollowSettings {
   const metricsUrls = flags.get('listen-metrics-urls');
   const secure = metricsUrls.find((url) => !url.startsWith('http://'));
   if (secure !== undefined) throw invalidValue('listen-metrics-urls', secure, 'only http is supported');
-  const [dataDir, afterTimeline] = [flags.get('data-dir'), flags.get('after-timeline')];
+  const dataDir = flags.get('data-dir');
+  const afterTimeline = flags.get('after-timeline');
   return { archive: requiredArchive(flags), connection, dataDir, metricsUrls, afterTimeline };
 }

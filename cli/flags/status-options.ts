@@ -60,7 +60,8 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
     : isExact
       ? undefined
       : findCluster(environment, named);
-  const [tls, user] = [tlsOf(flags) ?? local?.connection.tls, userOf(flags)];
+  const tls = tlsOf(flags) ?? local?.connection.tls;
+  const user = userOf(flags);
   // The variable often names only this machine's member, which may be down.
   const known = new Set([...(named ?? []), ...(isExact ? [] : (local?.connection.endpoints ?? []))]);
   const endpoints = known.size > 0 ? [...known] : [DEFAULT_ENDPOINT];

@@ -37,7 +37,8 @@ function readMasterData(root: string): MasterData | undefined {
   const paths = pathsOf(root);
   const record = readRecord(paths);
   if (record === undefined) return undefined;
-  const [copy, file] = [readCopy(paths), join(root, 'settings', ENCRYPTION_FILE)];
+  const copy = readCopy(paths);
+  const file = join(root, 'settings', ENCRYPTION_FILE);
   return {
     root,
     access: storeAccess(paths, record),

@@ -85,6 +85,7 @@ function selectionOf(
 ): Record<'namespace' | 'labelSelector' | 'since' | 'until', string | undefined> {
   // An unset shell variable must not select everything.
   if (options.selector?.trim() === '') throw new UsageError('--selector must not be empty');
-  const [since, until] = [momentParameter('since', options.since), momentParameter('until', options.until)];
+  const since = momentParameter('since', options.since);
+  const until = momentParameter('until', options.until);
   return { namespace: options.namespace, labelSelector: options.selector, since, until };
 }

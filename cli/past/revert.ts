@@ -58,7 +58,8 @@ export function revert(
   dialog: Dialog,
 ): Promise<Output & { readonly isComplete: boolean }> {
   checkSelection(words, options);
-  const [to, until] = [momentParameter('to', options.to), momentParameter('until', options.until)];
+  const to = momentParameter('to', options.to);
+  const until = momentParameter('until', options.until);
   return withCluster(options, async (client) => {
     const { api } = client;
     const scope = await scopeOf(client, words, options);
@@ -232,7 +233,8 @@ const REPEATED = [
 
 function commandText(words: readonly string[], options: RevertOptions): string {
   const flags = REPEATED.flatMap((name) => {
-    const [flag, value] = [`--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`, options[name]];
+    const flag = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+    const value = options[name];
     return typeof value === 'string' ? [flag, value] : value ? [flag] : [];
   });
   const quote = (word: string): string => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);

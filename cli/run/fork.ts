@@ -37,7 +37,8 @@ export async function saveFork(source: Given, path: string): Promise<void> {
 
 /** Runs a fork until a signal arrives. Errors: those of `readFork` and `startCluster`. */
 export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): Promise<void> {
-  const [dataDir, members] = [flags.get('data-dir'), flags.get('members')];
+  const dataDir = flags.get('data-dir');
+  const members = flags.get('members');
   const release = flags.has('emulated-version') ? flags.get('emulated-version') : undefined;
   const serverFlags = parseApiServerFlags(flags.get('apiserver-flag'));
   checkForkFlags(serverFlags);

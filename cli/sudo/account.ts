@@ -28,7 +28,8 @@ export function findAccount(
     return undefined;
   }
   try {
-    const [uid, entry] = [posix.geteuid(), ownEntry()];
+    const uid = posix.geteuid();
+    const entry = ownEntry();
     if (uid === 0) return undefined;
     const account = { uid, gid: entry?.gid ?? gid, name: entry?.username ?? String(uid), home: entry?.homedir ?? '/' };
     posix.seteuid(0);
@@ -74,7 +75,8 @@ export function become({ name, uid, gid, groups, home }: Account): void {
 }
 
 function saveIdentity(): () => void {
-  const [gid, groups] = [posix.getegid(), posix.getgroups()];
+  const gid = posix.getegid();
+  const groups = posix.getgroups();
   return () => {
     posix.seteuid(0);
     posix.setegid(gid);

@@ -26,7 +26,8 @@ export function enterCommand(command: Command): void {
   if (place === 'caller' || (place === 'server' && process.env['NOTIFY_SOCKET'])) return;
   const restoresMaster = ['restore', 'pki'].some((name) => flagOf(command, name));
   const unit = readUnit({ restoresInto: restoresMaster ? flagOf(command, 'data-dir') : undefined });
-  const [service, served] = [serviceOf(unit), unit && configuredDirectory(unit.environment, unit.workingDirectory)];
+  const service = serviceOf(unit);
+  const served = unit && configuredDirectory(unit.environment, unit.workingDirectory);
   const directory = directoryOf(command, place, () => defaultDirectory(command, served));
   const isServed = directory !== undefined && directory === served;
   const output = outputOf(command);

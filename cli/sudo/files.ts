@@ -34,7 +34,7 @@ export function statusOf(path: string): Stats | undefined {
 export function stepsTo(path: string): readonly (Stats | undefined)[] {
   const steps: Stats[] = [];
   const names = resolve(path).split('/');
-  for (let [at, links] = ['/', 0]; names.length > 0; ) {
+  for (let at = '/', links = 0; names.length > 0; ) {
     const next = join(at, names.shift() ?? '');
     const status = statusOf(next);
     if (status === undefined || links > MAX_LINKS) return [...steps, undefined];
@@ -78,7 +78,8 @@ export function repairOwners({ uid, gid }: Account, directory: string): number {
     let descriptor: number | undefined;
     try {
       descriptor = openSync(path, O_PATH | (parent === undefined ? 0 : constants.O_NOFOLLOW));
-      const [status, self] = [fstatSync(descriptor), `/proc/self/fd/${descriptor}`];
+      const status = fstatSync(descriptor);
+      const self = `/proc/self/fd/${descriptor}`;
       if (parent === undefined ? status.uid !== uid : status.dev !== parent.dev) return 0;
       if (!status.isDirectory() && !((status.isFile() || status.isSocket()) && status.nlink === 1)) return 0;
       if (status.uid === 0) chownSync(self, uid, gid);

@@ -71,7 +71,8 @@ function configuration(settings: Settings, ownIssuers: readonly string[]): Authe
 type Jwt = NonNullable<AuthenticationConfiguration['jwt']>[number];
 
 function oidcIssuer(settings: Settings, ownIssuers: readonly string[]): Jwt {
-  const [url, clientId] = [settings.get('oidc-issuer-url'), settings.get('oidc-client-id')];
+  const url = settings.get('oidc-issuer-url');
+  const clientId = settings.get('oidc-client-id');
   if (url === '' || clientId === '')
     throw new UsageError(
       '--oidc-issuer-url and --oidc-client-id must be specified together when any --oidc-* flags are set',

@@ -19,7 +19,8 @@ export interface FrontProxySettings {
 
 /** Reads and checks the front proxy flags. Errors: UsageError. */
 export function frontProxySettings(settings: Settings): FrontProxySettings {
-  const [proxyClient, requestHeaders] = [proxyClientOf(settings), trustedProxies(settings)];
+  const proxyClient = proxyClientOf(settings);
+  const requestHeaders = trustedProxies(settings);
   return {
     identityHeaders: identityHeaders(settings),
     ...(requestHeaders && { requestHeaders }),
@@ -29,7 +30,8 @@ export function frontProxySettings(settings: Settings): FrontProxySettings {
 
 /** Reads this server's certificate for aggregated servers, if the flags name one. Errors: UsageError, PEM errors. */
 export function proxyClientOf(settings: Settings): KeyPair | undefined {
-  const [cert, key] = [settings.get('proxy-client-cert-file'), settings.get('proxy-client-key-file')];
+  const cert = settings.get('proxy-client-cert-file');
+  const key = settings.get('proxy-client-key-file');
   if ((cert === '') !== (key === ''))
     throw new UsageError(
       '--proxy-client-cert-file and --proxy-client-key-file must be specified together',
@@ -56,7 +58,8 @@ export function trustedProxies(settings: Settings): RequestHeaders | undefined {
 
 /** Reports whether a bundle contains a certificate of --client-ca-file. */
 function hasClientCa(settings: Settings, pem: string): boolean {
-  const [path, flag] = [settings.get('client-ca-file'), '--client-ca-file'];
+  const path = settings.get('client-ca-file');
+  const flag = '--client-ca-file';
   if (path === '') return false;
   const own = certificatesIn(certificatesOf(readPem(path, flag), path, flag));
   return certificatesIn(pem).some(({ raw }) => own.some((one) => one.raw.equals(raw)));
@@ -72,7 +75,8 @@ function identityHeaders(settings: Settings): IdentityHeaders {
 }
 
 function pairOf(cert: string, key: string): KeyPair {
-  const [certFlag, keyFlag] = ['--proxy-client-cert-file', '--proxy-client-key-file'];
+  const certFlag = '--proxy-client-cert-file';
+  const keyFlag = '--proxy-client-key-file';
   const pair = {
     certificatePem: certificatesOf(readPem(cert, certFlag), cert, certFlag),
     keyPem: privateKeyOf(readPem(key, keyFlag), key, keyFlag),

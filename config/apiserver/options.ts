@@ -240,7 +240,8 @@ function certificateHosts(settings: Settings): readonly string[] {
 }
 
 function serviceNetwork(settings: Settings): ServiceNetwork {
-  const [cidrs, ports] = [settings.get('service-cluster-ip-range'), settings.get('service-node-port-range')];
+  const cidrs = settings.get('service-cluster-ip-range');
+  const ports = settings.get('service-node-port-range');
   const ranges = parseServiceRanges(cidrs);
   if (typeof ranges === 'string') throw invalidValue('service-cluster-ip-range', cidrs, ranges);
   const nodePorts = parsePortRange(ports);
@@ -287,7 +288,8 @@ function adminKubeconfig(settings: Settings): string | undefined {
 }
 
 function serving(settings: Settings): { readonly serving?: KeyPair } {
-  const [certificate, key] = [settings.get('tls-cert-file'), settings.get('tls-private-key-file')];
+  const certificate = settings.get('tls-cert-file');
+  const key = settings.get('tls-private-key-file');
   if (certificate === '' && key === '') return {};
   if (certificate === '' || key === '')
     throw new UsageError('--tls-cert-file and --tls-private-key-file must be specified together', 'tls-cert-file');

@@ -62,7 +62,8 @@ function keysOf(
   options: ReadonlyMap<string, string>,
   types: readonly string[],
 ): { readonly verifyKey: KeyObject; readonly signKey?: KeyObject } {
-  const [privateFile, publicFile] = [options.get('priv-key'), options.get('pub-key')];
+  const privateFile = options.get('priv-key');
+  const publicFile = options.get('pub-key');
   if (types.includes('secret')) {
     if (privateFile === undefined) throw invalid('jwt', 'needs priv-key=FILE with the shared secret');
     const secret = readKey(privateFile, (bytes) => createSecretKey(bytes));

@@ -83,7 +83,8 @@ async function inspect(path: string, { disk }: Container): Promise<Place> {
 function chooseStore(places: readonly Place[]): string | undefined {
   const having = (holds: Place['holds']): readonly string[] =>
     places.filter((place) => place.holds === holds).map(({ path }) => path);
-  const [members, others] = [having('member'), having('other')];
+  const members = having('member');
+  const others = having('other');
   if (members.length === 0 && others.length > 1)
     throw new UsageError(
       `${others.join(' and ')} have data: name one of them with the flag --data-dir, instead of a variable`,

@@ -78,10 +78,8 @@ export function peerTls(settings: Settings, urls: readonly string[]): TlsChoice 
     return auto(settings, urls, 'peer-auto-tls', PEER);
   for (const name of [...own, 'peer-trusted-ca-file'] as const)
     needs(settings, [name], `--listen-peer-urls has https URLs: --${name} is needed (or --peer-auto-tls)`);
-  const [allowedNames, allowedHostnames] = [
-    settings.get('peer-cert-allowed-cn'),
-    settings.get('peer-cert-allowed-hostname'),
-  ];
+  const allowedNames = settings.get('peer-cert-allowed-cn');
+  const allowedHostnames = settings.get('peer-cert-allowed-hostname');
   if (allowedNames.length > 0 && allowedHostnames.length > 0)
     throw new UsageError(
       '--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive',

@@ -161,7 +161,8 @@ class HistoryPanel {
   async #showChosen(): Promise<void> {
     if (this.#against === 'before' && this.#chosen !== undefined && this.#beforeChosen() === undefined)
       this.#against = 'yaml';
-    const [chosen, against] = [this.#chosen, this.#against];
+    const chosen = this.#chosen;
+    const against = this.#against;
     const content = await this.#readChosen();
     // This response may arrive after the response for a later selection.
     if (chosen === this.#chosen && against === this.#against && content !== undefined) this.#show(content);
@@ -172,7 +173,8 @@ class HistoryPanel {
   }
 
   async #readChosen(): Promise<string | readonly DiffLine[] | undefined> {
-    const [chosen, current] = [this.#chosen, this.#current];
+    const chosen = this.#chosen;
+    const current = this.#current;
     if (chosen === undefined || current === undefined) return current?.yaml;
     if (this.#against === 'yaml')
       return (await get<ObjectView>('/api/object', { ...this.query, version: chosen })).yaml;

@@ -11,7 +11,8 @@ import { repeat, type View } from './view.ts';
 const EVERY_MS = 3_000;
 const MAX_PROBLEMS = 20;
 /** How long an object's newest event is shown below it. Warnings are shown for longer. */
-const [FRESH_MS, WARNED_MS] = [2 * 60_000, 3_600_000];
+const FRESH_MS = 2 * 60_000;
+const WARNED_MS = 3_600_000;
 /** The kinds that start expanded. Kinds that exist in every namespace and are rarely needed start collapsed. */
 const OPEN = [
   'Deployment',

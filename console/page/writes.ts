@@ -8,7 +8,8 @@ import { repeat } from './view.ts';
 
 const EVERY_MS = 250;
 const SHOWN = 120;
-const [WIDTH, HEIGHT] = [SHOWN * 5, 48];
+const WIDTH = SHOWN * 5;
+const HEIGHT = 48;
 const TICKS = ['10 s', '1 s', '100 ms', '10 ms', '1 ms'];
 const SVG = 'http://www.w3.org/2000/svg';
 
@@ -20,7 +21,8 @@ export function writesPanel(): { readonly element: HTMLElement; run(signal: Abor
   const text = h('p', {});
   const heading = h('h2');
   let sentMs: number | undefined;
-  const [took, failed] = [line('took'), line('failed')];
+  const took = line('took');
+  const failed = line('failed');
   const chart = document.createElementNS(SVG, 'svg');
   chart.setAttribute('viewBox', `0 0 ${WIDTH} ${HEIGHT}`);
   chart.setAttribute('preserveAspectRatio', 'none');

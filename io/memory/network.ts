@@ -23,7 +23,8 @@ export function createMemoryNetwork(): Network {
     async connect(address) {
       const accept = listeners.get(address);
       if (accept === undefined) throw new NetworkError('REFUSED', address, 'no listener has this address');
-      const [near, far] = [new MemoryConnection(address), new MemoryConnection('memory')];
+      const near = new MemoryConnection(address);
+      const far = new MemoryConnection('memory');
       near.peer = far;
       far.peer = near;
       accept(far);

@@ -5,7 +5,8 @@ import { createServer, type ListenOptions, type Server } from 'node:net';
  * A range below the ephemeral ports, which an outgoing connection could take before the program listens or while it is
  * down.
  */
-const [FIRST, LAST] = [10_000, 32_000];
+const FIRST = 10_000;
+const LAST = 32_000;
 /** Ports are taken from blocks of this size. */
 const BLOCK = 50;
 const CLAIM_ATTEMPTS = 20;

@@ -30,7 +30,8 @@ function compare(before: unknown, after: unknown, path: string, changes: Change[
       compare(before[name], after[name], joined(path, name), changes);
     return;
   }
-  const [old, now] = [byLabel(before), byLabel(after)];
+  const old = byLabel(before);
+  const now = byLabel(after);
   if (old !== undefined && now !== undefined) {
     for (const label of new Set([...now.keys(), ...old.keys()]))
       compare(old.get(label), now.get(label), `${path}[${label}]`, changes);
@@ -65,12 +66,14 @@ function byLabel(list: unknown): ReadonlyMap<string, unknown> | undefined {
 function changedLines(before: unknown, after: unknown): readonly string[] {
   const linesOf = (value: unknown): readonly string[] =>
     (typeof value === 'string' ? value : JSON.stringify(value, null, 1)).split('\n');
-  const [old, now] = [linesOf(before), linesOf(after)];
+  const old = linesOf(before);
+  const now = linesOf(after);
   const lines = diffHunks(old, now)
     .flat()
     .flatMap(({ isEqual, a, b }) => {
       if (isEqual) return [];
-      const [removed, added] = [old.slice(...a), now.slice(...b)];
+      const removed = old.slice(...a);
+      const added = now.slice(...b);
       return [
         ...removed.map((line, i) => `- ${excerpt(line, added[i])}`),
         ...added.map((line, i) => `+ ${excerpt(line, removed[i])}`),

@@ -9,7 +9,8 @@ export interface DiffLine {
 
 /** Returns the lines that differ between two texts, with a few lines of context; other lines are only counted. */
 export function lineDiff(before: string, after: string): readonly DiffLine[] {
-  const [old, now] = [before.split('\n'), after.split('\n')];
+  const old = before.split('\n');
+  const now = after.split('\n');
   const lines: DiffLine[] = [];
   const add = (kind: DiffLine['kind'], texts: readonly string[]): void => {
     for (const text of texts) lines.push({ kind, text });

@@ -11,7 +11,8 @@ const REJECTED: Readonly<Record<Shortage['rejects'], string>> = {
 
 /** Describes a shortage in one printable line: where it is, what is rejected, and who causes it. */
 export function describeShortage({ resource, servers, usedShare, rejects, authors }: ClusterShortage): string {
-  const [where, used] = [servers.join(', '), `${Math.round(usedShare * 100)} % used`];
+  const where = servers.join(', ');
+  const used = `${Math.round(usedShare * 100)} % used`;
   const subject =
     resource === 'store'
       ? `the store is short of space (${used}, reported by ${where})`

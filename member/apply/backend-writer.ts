@@ -309,7 +309,8 @@ export class BackendWriter {
     const ops = [...this.#machine.takeWrites(), ...this.#deletes];
     this.#deletesUnderWay = this.#deletes.length > 0;
     this.#deletes = [];
-    const [appliedOps, bytes] = [this.#appliedOps, this.#unwrittenBytes];
+    const appliedOps = this.#appliedOps;
+    const bytes = this.#unwrittenBytes;
     const startMs = clock.nowMs();
     try {
       await this.#backend.write(ops, { sync: this.#countUnsynced(appliedOps, bytes) });

@@ -149,7 +149,9 @@ export class Checkpointer {
     const { machine, backend } = replica.writer;
     const checkpoint = machine.checkpoint();
     if (checkpoint === undefined || backend !== backends.backend) return false;
-    const [backendNumber, coveredBytes, startMs] = [backends.number, this.#laterBytes, io.clock.nowMs()];
+    const backendNumber = backends.number;
+    const coveredBytes = this.#laterBytes;
+    const startMs = io.clock.nowMs();
     const written = replica.writer.reached(checkpoint.applied as Index);
     written.catch(() => undefined); // awaited later
     await replica.whilePaused(async () => {

@@ -23,7 +23,8 @@ export type ClockFault = (typeof CLOCK_FAULTS)[number];
 export function* compareClocks(before: ClockSample, { sent, peer, received }: ClockSample): Generator<ClockFault> {
   const { clockRateFactor, clockOffsetMs, probeMs } = FITNESS_LIMITS;
   const peerMs = peer.nowMs - before.peer.nowMs;
-  const [leastMs, mostMs] = [sent.nowMs - before.received.nowMs, received.nowMs - before.sent.nowMs];
+  const leastMs = sent.nowMs - before.received.nowMs;
+  const mostMs = received.nowMs - before.sent.nowMs;
   // In a short interval, the rounding of the peer's readings would count.
   if (leastMs > probeMs / 2 && leastMs > peerMs * clockRateFactor) yield 'fast';
   if (mostMs * clockRateFactor < peerMs) yield 'slow';

@@ -118,7 +118,8 @@ export class Fitness {
     if (!this.#options.voters().includes(from)) return;
     const answer = { sent, report, received: this.#readClocks() };
     const last = this.#answers.get(from);
-    const [before, sample] = [last && sampleOf(last), sampleOf(answer)];
+    const before = last && sampleOf(last);
+    const sample = sampleOf(answer);
     this.#answers.set(from, { ...answer, clockFaults: before && sample ? [...compareClocks(before, sample)] : [] });
     this.#judgeClock();
     if (this.#options.isLeader() && answer.received.nowMs >= this.#nextAttemptMs) this.#judgeLeadership();

@@ -21,7 +21,8 @@ export async function divideRevisions(
   const pieceBytes = (await bytesBelow(end)) / count;
   const ends: number[] = [];
   for (let i = 1; i < count; i++) {
-    let [low, high] = [ends.at(-1) ?? 0, end];
+    let low = ends.at(-1) ?? 0;
+    let high = end;
     while (high - low > 1) {
       const middle = low + Math.floor((high - low) / 2);
       const excessBytes = (await bytesBelow(middle)) - i * pieceBytes;

@@ -75,7 +75,8 @@ export class Scrubber {
     const { clock, writer, limits, onEvent } = this.#options;
     const { scrubBytes, fillCacheBytes, fillCacheMs, sweepRows, sweepBytes } = MEMBER_LIMITS;
     const fills = this.#canFillCache;
-    const [untilBytes, untilMs] = [pass.bytes + (fills ? fillCacheBytes : scrubBytes), clock.nowMs() + fillCacheMs];
+    const untilBytes = pass.bytes + (fills ? fillCacheBytes : scrubBytes);
+    const untilMs = clock.nowMs() + fillCacheMs;
     const view = writer.backend.view({ isLive: true });
     try {
       while (pass.bytes < untilBytes && clock.nowMs() < untilMs && !this.#stopped) {

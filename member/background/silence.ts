@@ -31,10 +31,12 @@ export class Silence {
   }
 
   tick(traffic: readonly Pick<PeerTraffic, 'id' | 'receivedBytes' | 'answers'>[]): void {
-    const [before, voters] = [this.#peers, this.#options.voters()];
+    const before = this.#peers;
+    const voters = this.#options.voters();
     this.#peers = new Map();
     for (const { id, receivedBytes, answers } of traffic) {
-      const [last, received] = [before.get(id), receivedBytes + answers];
+      const last = before.get(id);
+      const received = receivedBytes + answers;
       const ticks = last?.received === received ? last.ticks + 1 : 0;
       if (voters.includes(id)) this.#peers.set(id, { received, ticks });
     }

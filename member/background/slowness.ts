@@ -39,7 +39,8 @@ export class Slowness {
 
   tick(): void {
     const { clock, tickMs, slowMs } = this.#options;
-    const [nowMs, waits] = [clock.nowMs(), this.#options.waits()];
+    const nowMs = clock.nowMs();
+    const waits = this.#options.waits();
     const lateMs = nowMs - this.#lastTickMs - tickMs;
     this.#lastTickMs = nowMs;
     const sinceMs = this.#servingSinceMs;

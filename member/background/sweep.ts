@@ -63,7 +63,8 @@ export class Sweep {
   async #pass(freeBytes: () => Promise<number>): Promise<number> {
     await this.#backend.sync();
     this.#hasSkipped = false;
-    let [from, lackedBytes]: [Uint8Array, number] = [new Uint8Array(0), 0];
+    let from: Uint8Array = new Uint8Array(0);
+    let lackedBytes: number = 0;
     for (const last of [...this.#backend.extents('revision'), undefined]) {
       if (compareBytes(from, this.#options.to) >= 0 || this.#options.isStopped()) break;
       const range = { from, ...(last && { to: keyBehind(last) }) };
@@ -85,7 +86,8 @@ export class Sweep {
    * once, and one that shares a pack with a dead row twice.
    */
   async #measure(range: Range): Promise<{ readonly deadRows: number; readonly neededBytes: number }> {
-    let [deadRows, keptBytes] = [0, 0];
+    let deadRows = 0;
+    let keptBytes = 0;
     await this.#scan(range, async (rows) => {
       for (const row of rows) {
         if (this.#isDead(row)) deadRows++;

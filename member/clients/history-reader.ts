@@ -38,7 +38,8 @@ export async function readHistory(rows: readonly HistoryRow[], options: HistoryO
   const pieceRows = Math.min(ROWS_PER_READ.most, Math.max(ROWS_PER_READ.least, fitting));
   const read = (revisions: readonly RevisionPair[]) => fetchRevisions(writer, revisions, { plannedAt });
   const events: WatchEvent[] = [];
-  let [bytes, previousBytes] = [0, 0];
+  let bytes = 0;
+  let previousBytes = 0;
   while (events.length < rows.length) {
     const start = events.length;
     if (2 * bytes > maxBytes && rows[start]?.main !== rows[0]?.main) break;

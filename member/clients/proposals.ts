@@ -234,7 +234,8 @@ export class Proposals {
   #forward(batch: readonly Pending[], to: MemberId): void {
     const { clock, forward, onAsking, checksTerm } = this.#options;
     if (batch.some(({ isAsked }) => isAsked)) onAsking();
-    const [term, isBoundToTerm] = [this.#options.term(), checksTerm(to)];
+    const term = this.#options.term();
+    const isBoundToTerm = checksTerm(to);
     let deadlineMs = 0;
     for (const pending of batch) {
       deadlineMs = Math.max(deadlineMs, pending.deadlineMs);

@@ -25,7 +25,8 @@ export type Relation = 'same' | 'successor' | 'predecessor' | 'older' | 'newer';
 
 /** Returns the relation of `other` to `own`. Both members get mirrored results. */
 export function relate(own: Observation, other: Observation): Relation {
-  const [ours, theirs] = [own.lineage, other.lineage];
+  const ours = own.lineage;
+  const theirs = other.lineage;
   const isLater = (time: 'originMs' | 'beganMs'): boolean =>
     Math.abs(theirs[time] - ours[time]) < MEMBER_LIMITS.sameTimeMs
       ? generationOf(other) > generationOf(own)

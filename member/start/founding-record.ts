@@ -54,16 +54,19 @@ export async function readFounding(disk: Disk, dataDir: string): Promise<Foundin
     .map((line) => line.split(' '));
   const founders = new Map<MemberId, bigint>();
   const ids = new Map<string, bigint>();
-  const [forks, outlived]: [PeerFork[], bigint[]] = [[], []];
+  const forks: PeerFork[] = [];
+  const outlived: bigint[] = [];
   for (const [name = '', first = '', second = ''] of lines) {
     if (name === 'founder') founders.set(idOf(first, path) as MemberId, idOf(second, path));
     else if (name === 'fork') forks.push({ id: idOf(first, path), revision: Number(idOf(second, path)) });
     else if (name === 'outlived') outlived.push(idOf(first, path));
     else ids.set(name, idOf(first, path));
   }
-  const [directory, incarnation] = [ids.get('directory'), ids.get('incarnation')];
+  const directory = ids.get('directory');
+  const incarnation = ids.get('incarnation');
   if (directory === undefined || incarnation === undefined) throw notARecord(path);
-  const [originMs, beganMs] = [Number(ids.get('restored') ?? ids.get('founded') ?? 0), Number(ids.get('began') ?? 0)];
+  const originMs = Number(ids.get('restored') ?? ids.get('founded') ?? 0);
+  const beganMs = Number(ids.get('began') ?? 0);
   const lineage = { isRestored: ids.has('restored'), originMs, forks, beganMs, outlived };
   return { directory, incarnation, founders, lineage };
 }

@@ -59,7 +59,8 @@ export async function importInPlace(config: MemberConfig, io: MemberIo): Promise
  * Errors: INTERNAL with a message for the operator; DiskError.
  */
 export async function assertEtcdUnchanged({ dataDir }: MemberConfig, { disk }: MemberIo): Promise<void> {
-  const [record, database] = [join(dataDir, IMPORTED_INDEX), databaseOf(dataDir)];
+  const record = join(dataDir, IMPORTED_INDEX);
+  const database = databaseOf(dataDir);
   if (!(await disk.exists(record)) || !(await disk.exists(database))) return;
   const imported = Number(Buffer.from(await disk.readFile(record)).toString());
   const file = await disk.open(database, 'read');

@@ -29,7 +29,8 @@ export function encodeMetadata({ clusterId, memberId }: MemberMetadata): Uint8Ar
 /** Decodes the metadata. Errors: CORRUPT if it is malformed. */
 export function decodeMetadata(bytes: Uint8Array): MemberMetadata {
   const fields = parsed(utf8Text(bytes));
-  const [clusterId, memberId] = [fields['clusterId'], fields['memberId']];
+  const clusterId = fields['clusterId'];
+  const memberId = fields['memberId'];
   if (typeof clusterId !== 'string' || typeof memberId !== 'string' || !isHex(clusterId) || !isHex(memberId)) {
     throw new StoreError('CORRUPT', 'the log does not say which member it belongs to');
   }

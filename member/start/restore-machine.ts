@@ -54,7 +54,8 @@ export async function restoreMachine(
     const spareBytes = cacheLimitOf(plan, {}, indexBytesOf(restore.memory()));
     restore.limitCache(Math.min(config.valueCacheBytes ?? spareBytes, spareBytes / 2));
   };
-  let [rows, bytes] = [0, 0];
+  let rows = 0;
+  let bytes = 0;
   for (const space of RESTORE_ORDER) {
     let from: Uint8Array | undefined;
     if (space === 'revision' && checkpoint !== undefined) {

@@ -37,7 +37,8 @@ export async function* readFrames(socket: Duplex, head: Buffer): AsyncGenerator<
     return taken;
   };
   for (let first = await take(HEAD_BYTES); first !== undefined; first = await take(HEAD_BYTES)) {
-    const [isControl, hasFin] = [first.readInt8(0) < 0, (first.readUInt8(4) & FIN) !== 0];
+    const isControl = first.readInt8(0) < 0;
+    const hasFin = (first.readUInt8(4) & FIN) !== 0;
     let leftBytes = first.readUIntBE(5, 3);
     if (isControl && (leftBytes < 4 || leftBytes > SPDY_LIMITS.controlBytes))
       throw new SpdyError(`a SPDY control frame has ${leftBytes} bytes`);

@@ -29,7 +29,9 @@ export interface BackendValues {
 export async function indexValues(backend: Backend): Promise<BackendValues> {
   const rows = new Map<string, string>();
   const plan = planMemory(memoryLimitBytes());
-  let [revision, storeRevision, bytes] = [0, 0, 0];
+  let revision = 0;
+  let storeRevision = 0;
+  let bytes = 0;
   await forEachRow(backend, 'revision', (row, value) => {
     const { main = 0, tombstone } = decodeRevisionKey(row) ?? {};
     storeRevision = main;

@@ -5,7 +5,8 @@ export const keysIn = (sorted: readonly string[], { key, rangeEnd }: KeyRange): 
   rangeEnd === '' ? [key] : sorted.slice(countBelow(sorted, key), countBelow(sorted, rangeEnd));
 
 function countBelow(sorted: readonly string[], key: string): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((sorted[middle] ?? '') < key) low = middle + 1;

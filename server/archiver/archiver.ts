@@ -55,7 +55,8 @@ export class MemberBackup {
 
   /** Returns the last of an archive's timelines that a master's cluster wrote, or else the one that it continues. */
   async findOwn(timelines: readonly Timeline[]): Promise<Timeline | undefined> {
-    const [cluster, writer] = [await clusterOf(this.#member), followGeneration(this.#member).writer?.()];
+    const cluster = await clusterOf(this.#member);
+    const writer = followGeneration(this.#member).writer?.();
     return (
       timelines.findLast((each) => each.cluster === cluster && each.generation === writer?.id) ??
       timelines.findLast((each) => each.cluster === cluster || each.id === writer?.parent)

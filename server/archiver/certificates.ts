@@ -53,7 +53,8 @@ function withoutDamage(files: Map<string, Uint8Array>, paths: MasterPaths): File
   for (const name of SHARED_FILES) files.set(`master/${name}`, Buffer.from(authorities[name]));
   // A restored master issues its own certificates if they are missing.
   for (const { path, caPath } of masterLeaves(paths, { apiHosts: [], storeHosts: [] })) {
-    const [certificatePem, keyPem] = [text(`${basename(path)}.crt`), text(`${basename(path)}.key`)];
+    const certificatePem = text(`${basename(path)}.crt`);
+    const keyPem = text(`${basename(path)}.key`);
     if (isKeyPair({ certificatePem, keyPem }) && isSignedWithin(certificatePem, text(`${basename(caPath)}.crt`)))
       continue;
     for (const extension of ['crt', 'key']) files.delete(`master/${basename(path)}.${extension}`);

@@ -40,7 +40,8 @@ export async function restoreMaster(
   const state = readRecord(machine)?.state;
   // After `cluster rebuild`, the data comes from the other masters.
   if (state === 'joining') return;
-  const [wanted, earlier] = [describeRequest(command), readTextIfAny(restoreRequestOf(machine), machine.files)];
+  const wanted = describeRequest(command);
+  const earlier = readTextIfAny(restoreRequestOf(machine), machine.files);
   const isAnother = earlier !== undefined && earlier !== wanted;
   const isPartial = earlier !== undefined && !hasStore(machine);
   if ((isAnother || isPartial) && state === undefined) {

@@ -16,7 +16,9 @@ export async function openLearnFile(path: string, warn: (problem: string) => voi
     warn(messageOf(error));
     return [];
   });
-  let [saved, isWriting, hasFailed] = [JSON.stringify(known), false, false];
+  let saved = JSON.stringify(known);
+  let isWriting = false;
+  let hasFailed = false;
   const save = async (urls: readonly string[]): Promise<void> => {
     const text = JSON.stringify(urls.toSorted());
     if (text === saved || isWriting) return;

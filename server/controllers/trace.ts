@@ -30,7 +30,8 @@ export class PipeTracer implements Tracer {
       init: (promise) => this.#current && this.#spans.set(promise, this.#current),
       before: (promise) => this.#enter(this.#spans.get(promise)),
     });
-    const [outer, span] = [this.#current, { line: JSON.stringify(task) }];
+    const outer = this.#current;
+    const span = { line: JSON.stringify(task) };
     this.#enter(span);
     const running = run().finally(() => {
       span.line = '';
@@ -62,7 +63,8 @@ export class PipeTracer implements Tracer {
 
 /** Reads the pipe of a `PipeTracer`. Returns a function that returns the task in the last complete line. */
 export function followTrace(pipe: Readable): () => Task | undefined {
-  let [last, partial] = ['', ''];
+  let last = '';
+  let partial = '';
   pipe.on('error', () => undefined); // The process has exited.
   pipe.setEncoding('utf8').on('data', (text: string) => {
     const lines = (partial + text).split('\n');

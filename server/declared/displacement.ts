@@ -131,7 +131,8 @@ export function describeOtherCluster({ own, foreign }: Displacement): string {
 }
 
 function describeLoss(losing: Observation, other: Observation): string {
-  const [common, cluster] = [commonRevision(losing, other), `the cluster of ${nameOf(losing)}`];
+  const common = commonRevision(losing, other);
+  const cluster = `the cluster of ${nameOf(losing)}`;
   if (common !== undefined) return `all writes after revision ${common} in ${cluster}`;
   const isRestore = ['successor', 'predecessor'].includes(relate(losing, other));
   return isRestore ? `all writes after the restored point in ${cluster}` : `all data of ${cluster}`;

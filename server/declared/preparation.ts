@@ -143,7 +143,8 @@ export class Preparation {
 
   async #begin(config: MemberConfig): Promise<{ readonly reason: string } | undefined> {
     const { io, logger, onWaiting } = this.#options;
-    const [planned, directory] = [this.#planned, this.#directory];
+    const planned = this.#planned;
+    const directory = this.#directory;
     assert(planned !== undefined && planned.bootstrap.type !== 'rejected', 'a cluster begins by a plan');
     assert(directory.type === 'empty', 'only an empty directory begins a cluster');
     const { clusterId, run } = planned.bootstrap;

@@ -46,7 +46,8 @@ export async function awaitRecovery(member: Member, { declaration, advise }: Rec
     if (own === undefined || !isLeaderless()) continue;
     const outage = { own, declared: peers.slice(0, others.length), undeclared: peers.slice(others.length) };
     if (mayRegainQuorum(outage)) continue;
-    const [{ revision }, { recoverAt }] = [member.machine, declared];
+    const { revision } = member.machine;
+    const { recoverAt } = declared;
     if (findObstacles(outage).length === 0 && recoverAt === revision) return true;
     advise(describeOutage(outage, { name, revision, recoverAt }));
   }

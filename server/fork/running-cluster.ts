@@ -106,7 +106,8 @@ class Lister {
     for (let query = first, sizeBytes = 0; ; ) {
       const page = await this.get(path + query);
       this.#revision ||= textAt(page, 'metadata', 'resourceVersion');
-      const [items, next] = [at(page, 'items'), textAt(page, 'metadata', 'continue')];
+      const items = at(page, 'items');
+      const next = textAt(page, 'metadata', 'continue');
       for (const item of isArray(items) ? items.filter(isObject) : []) {
         const value = Buffer.from(`${writeJson({ kind, apiVersion, ...item })}\n`);
         sizeBytes += value.length;

@@ -42,7 +42,8 @@ export async function readSavedFork(path: string, builder: ImageBuilder): Promis
     // Only a line that was edited must be parsed for its kind.
     const head = HEAD.exec(line.toString('latin1', 0, 1024))?.[0];
     const type = parseOrNull(head === undefined ? line : `${head}}`);
-    const [apiVersion, kind] = [textAt(type, 'apiVersion'), textAt(type, 'kind')];
+    const apiVersion = textAt(type, 'apiVersion');
+    const kind = textAt(type, 'kind');
     const definition = builder.find(apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/'))), kind);
     if (definition === undefined) builder.skip(undefined, `unknown kind ${JSON.stringify(kind.slice(0, 100))}`);
     else builder.add(definition, line);

@@ -42,7 +42,8 @@ export class Survey {
       );
     else if (kind === 'APIService' && at(object, 'spec', 'service')) this.#miss('apis', name);
     else if (textAt(object, 'spec', 'conversion', 'strategy') === 'Webhook') this.#miss('conversions', name);
-    const [webhooks, scheduler] = [object['webhooks'], textAt(object, 'spec', 'schedulerName')];
+    const webhooks = object['webhooks'];
+    const scheduler = textAt(object, 'spec', 'schedulerName');
     for (const webhook of isArray(webhooks) ? webhooks : []) this.#miss('webhooks', textAt(webhook, 'name'));
     const gates = at(object, 'spec', 'readinessGates');
     for (const gate of isArray(gates) ? gates : []) this.#miss('gates', textAt(gate, 'conditionType'));

@@ -38,7 +38,8 @@ export function translateControllers(text: string): string | undefined {
   // The first mention of a controller counts.
   const isOn = new Map<string, boolean>();
   for (const item of items.filter((each) => each !== '*')) {
-    const [name, isEnabled] = [item.replace(/^-/, ''), !item.startsWith('-')];
+    const name = item.replace(/^-/, '');
+    const isEnabled = !item.startsWith('-');
     const own = ownNameOf(name);
     if (own === undefined && (isEnabled || !ABSENT.includes(keyOf(name)))) return undefined;
     if (own !== undefined && !isOn.has(own)) isOn.set(own, isEnabled);

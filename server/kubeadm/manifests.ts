@@ -21,7 +21,8 @@ export type Component = (typeof COMPONENTS)[number];
 
 export const KUBEADM_DIRECTORY = '/etc/kubernetes';
 /** The kubelet runs the files in the first directory. The second has those that were set aside. */
-export const [ACTIVE, ASIDE] = ['manifests', 'manifests-before-keelson'];
+export const ACTIVE = 'manifests';
+export const ASIDE = 'manifests-before-keelson';
 
 /** The program of a static Pod. */
 export interface Manifest {
@@ -75,7 +76,8 @@ function manifestOf(
   const words = [...(main.command ?? []), ...(main.args ?? [])]
     .slice(1)
     .map((word) => word.replace(/\$\((\w+)\)/g, (reference, name: string) => variables.get(name) ?? reference));
-  const [flags, written] = [parseWords([...words], toHost), parseWords(words, (path) => path)];
+  const flags = parseWords([...words], toHost);
+  const written = parseWords(words, (path) => path);
   const { initContainers, hostAliases, dnsConfig } = spec;
   const others = containers.filter((each) => each !== main);
   const extras = Object.entries({ containers: others, initContainers, hostAliases, dnsConfig, envFrom: main.envFrom })

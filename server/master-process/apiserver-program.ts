@@ -75,7 +75,8 @@ function followKubeletCertificate(
   if (given.cert !== undefined) return given;
   const read = (): { readonly cert: string; readonly key: string } => {
     const file = (name: string): string => readPem(join(pki, name), '--data-dir');
-    const [cert, key] = [file('kubelet-client.crt'), file('kubelet-client.key')];
+    const cert = file('kubelet-client.crt');
+    const key = file('kubelet-client.key');
     checkKeyPair({ certificatePem: cert, keyPem: key }, 'kubelet-client.crt and kubelet-client.key');
     return { cert, key };
   };

@@ -49,7 +49,8 @@ async function restoreAndSetUp(
   const facts = await inspectMachine(ledger.record, request);
   if (!isRestored(restore, facts)) {
     const state = await setupStateOf(request, facts, printLine);
-    const [plan, dependencies] = [planRestore(restore, state), { ledger, print: printLine, state }];
+    const plan = planRestore(restore, state);
+    const dependencies = { ledger, print: printLine, state };
     if (request.isDryRun) await perform(trialOf(restore, state), dependencies);
     if (!review(plan, { isDryRun: request.isDryRun, print: printLine })) return;
     await ledger.noteRestore(idOf(restore));

@@ -90,7 +90,8 @@ export async function createNodeToken(ttl: string): Promise<SetupToken> {
 
 /** Lets everyone read the masters' addresses, so that a balancer needs no credentials that could expire. */
 export async function allowLearning(): Promise<void> {
-  const [apiGroup, name] = ['rbac.authorization.k8s.io', 'keelson:balancer'];
+  const apiGroup = 'rbac.authorization.k8s.io';
+  const name = 'keelson:balancer';
   const rule = { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], resourceNames: ['kubernetes'] };
   const subjects = ['system:unauthenticated', 'system:bootstrappers'].map((group) => ({ kind: 'Group', name: group }));
   const objects = {

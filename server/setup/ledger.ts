@@ -36,7 +36,8 @@ export class Ledger {
    * interruption never makes the file look foreign.
    */
   async write(file: FileSpec): Promise<void> {
-    const [before, after] = [this.#requireOwn(file.path), hashOf(file.text)];
+    const before = this.#requireOwn(file.path);
+    const after = hashOf(file.text);
     await this.#save({ ...this.#record, files: { ...this.#record.files, [file.path]: [...before, after] } });
     await writeAtomically(file);
     await this.#save({ ...this.#record, files: { ...this.#record.files, [file.path]: [after] } });

@@ -107,7 +107,8 @@ function attempt([command = '', ...args]: readonly string[], timeoutMs: number):
   const env = environmentOf(command);
   const signal = AbortSignal.timeout(timeoutMs);
   const child = spawn(command, args, { env, signal, cwd: '/', stdio: ['ignore', 'pipe', 'pipe'] });
-  let [stdout, printed] = ['', ''];
+  let stdout = '';
+  let printed = '';
   const append = (kept: string, text: string): string => (kept + text).slice(-SETUP_LIMITS.outputChars);
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     [stdout, printed] = [append(stdout, text), append(printed, text)];

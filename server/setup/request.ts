@@ -85,7 +85,9 @@ function readRestore(flags: SetupFlags): Restore | undefined {
   if (other !== undefined) throw new UsageError(`--${one} and --${other} cannot be used together`);
   const switches = (['pause-controllers', 'give-up-lost-keys'] as const).filter((name) => flags.get(name));
   if (one === 'restore') {
-    const [url, point, timeline] = [flags.get('backup-url'), flags.get(one), flags.get('restore-timeline')];
+    const url = flags.get('backup-url');
+    const point = flags.get(one);
+    const timeline = flags.get('restore-timeline');
     const keys = resolve(flags.get('backup-key-file'));
     return { source: { type: 'archive', url, point, timeline }, keys, switches };
   }

@@ -43,7 +43,8 @@ export function stateOf(
   { hashes, record }: Pick<Facts, 'hashes' | 'record'>,
   path: string,
 ): 'absent' | 'own' | 'edited' | 'foreign' {
-  const [found, written] = [hashes[path], record.files[path]];
+  const found = hashes[path];
+  const written = record.files[path];
   if (found === undefined) return 'absent';
   if (written === undefined) return 'foreign';
   return written.includes(found) ? 'own' : 'edited';

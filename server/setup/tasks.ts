@@ -162,7 +162,8 @@ function awaitFreeName({ request: { name }, print }: Context): Promise<void> {
  * a Node that exists already.
  */
 function labelNode({ request, print }: Context): Promise<void> {
-  const [api, path] = [apiOf(MASTER), `/api/v1/nodes/${request.name}`];
+  const api = apiOf(MASTER);
+  const path = `/api/v1/nodes/${request.name}`;
   return waitFor(printedWait(print, SETUP_LIMITS.readyMs, 'see journalctl -u kubelet'), async () => {
     const node = await api<Node>('GET', path, { tolerated: NOT_FOUND });
     if (node === undefined) return pending('the kubelet to register');

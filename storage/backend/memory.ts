@@ -316,7 +316,8 @@ class MemoryView implements BackendView {
     await this.#pause();
     if (this.#rows === undefined) throw new DiskError('CLOSED', 'view', 'the view is closed');
     const [first, end] = this.#keys.range(space, range);
-    const [from, to] = [byteString(first), byteString(end)];
+    const from = byteString(first);
+    const to = byteString(end);
     const found: Row[] = [];
     let bytes = 0;
     for (const { at, row } of this.#rows) {

@@ -26,7 +26,8 @@ export class PackKeys {
 
   add(key: Uint8Array): void {
     if (!isRevision(key)) return;
-    const [main, detail] = [numberAt(key, 0), detailOf(key)];
+    const main = numberAt(key, 0);
+    const detail = detailOf(key);
     const at = this.#chunkAt(main, detail);
     const chunk = this.#chunks[at];
     if (chunk === undefined) {
@@ -43,7 +44,8 @@ export class PackKeys {
 
   delete(key: Uint8Array): void {
     if (!isRevision(key)) return;
-    const [main, detail] = [numberAt(key, 0), detailOf(key)];
+    const main = numberAt(key, 0);
+    const detail = detailOf(key);
     const at = this.#chunkAt(main, detail);
     const chunk = this.#chunks[at];
     const i = chunk === undefined ? 0 : positionIn(chunk, main, detail);
@@ -55,7 +57,8 @@ export class PackKeys {
   /** Returns the first key at or after `key`, which is that of the only pack that can contain it. */
   ceiling(key: Uint8Array): Uint8Array | undefined {
     if (!isRevision(key)) return undefined;
-    const [main, detail] = [numberAt(key, 0), detailOf(key)];
+    const main = numberAt(key, 0);
+    const detail = detailOf(key);
     const chunk = this.#chunks[this.#chunkAt(main, detail)];
     if (chunk === undefined) return undefined;
     const at = positionIn(chunk, main, detail) * NUMBERS;
@@ -89,7 +92,8 @@ export class PackKeys {
 
   /** Returns the position of the first chunk whose last key is not less than the given one. */
   #chunkAt(main: number, detail: number): number {
-    let [low, high] = [0, this.#chunks.length];
+    let low = 0;
+    let high = this.#chunks.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const chunk = this.#chunks[middle] as Chunk;
@@ -124,7 +128,8 @@ function insert(chunk: Chunk, i: number, main: number, detail: number): void {
 
 /** Returns the position of the first key that is not less than the given one. */
 function positionIn(chunk: Chunk, main: number, detail: number): number {
-  let [low, high] = [0, chunk.count];
+  let low = 0;
+  let high = chunk.count;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (compareAt(chunk, middle, main, detail) < 0) low = middle + 1;

@@ -53,7 +53,8 @@ export class PackedView implements BackendView {
 
   /** Reports whether the first row at or after `from` is the next buffered row. */
   #hasNext(from: Uint8Array): boolean {
-    const [last, next] = [this.#rows[this.#at - 1], this.#rows[this.#at]];
+    const last = this.#rows[this.#at - 1];
+    const next = this.#rows[this.#at];
     if (last === undefined || next === undefined) return false;
     return compareBytes(last.key, from) < 0 && compareBytes(from, next.key) <= 0;
   }

@@ -60,7 +60,8 @@ export function decodeEtcdRevision(key: Uint8Array): EtcdRevision | undefined {
   const isTombstone = key.length === REVISION_BYTES + 1;
   if (key.length !== REVISION_BYTES && !isTombstone) return undefined;
   if (key[8] !== SEPARATOR || (isTombstone && key[REVISION_BYTES] !== TOMBSTONE)) return undefined;
-  const [main, sub] = [readUint64(key, 0), readUint64(key, 9)];
+  const main = readUint64(key, 0);
+  const sub = readUint64(key, 9);
   return Number.isSafeInteger(main) && Number.isSafeInteger(sub) ? { main, sub, isTombstone } : undefined;
 }
 

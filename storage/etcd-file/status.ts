@@ -34,7 +34,9 @@ export async function etcdFileStatus(file: DiskFile): Promise<EtcdFileStatus> {
   const { sizeBytes } = databaseBytes(await file.size());
   const reader = await BoltReader.open(file, sizeBytes, { audit: true });
   const keys = new KeySet();
-  let [hash, revision, version] = [0, 0, ''];
+  let hash = 0;
+  let revision = 0;
+  let version = '';
   for (const bucket of reader.bucketNames) {
     hash = crc32c(bytesOf(bucket), hash);
     for await (const rows of reader.rows(bucket)) {

@@ -55,11 +55,9 @@ function checkValue({ records }: Keys, id: KeyId, bytes: Uint8Array): void {
 function checkNewest(keys: Keys, id: KeyId, revision: number): void {
   const { records, lists } = keys;
   assert(keys.find(records.name(id)) === id, 'a key is found by its name');
-  const [createRevision, modRevision, version] = [
-    records.createRevision(id),
-    records.modRevision(id),
-    records.version(id),
-  ];
+  const createRevision = records.createRevision(id);
+  const modRevision = records.modRevision(id);
+  const version = records.version(id);
   assert(createRevision <= modRevision && modRevision <= revision && version >= 1, 'the numbers of a key are possible');
   const list = records.older(id);
   const length = lists.length(list);

@@ -85,10 +85,12 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
 
   /** Moves the names of `ids`, which must be all keys, to a new arena. */
   repackNames(ids: Iterable<KeyId>): void {
-    const [old, names] = [this.#names, new Arena(NAME_UNIT_BYTES)];
+    const old = this.#names;
+    const names = new Arena(NAME_UNIT_BYTES);
     for (const id of ids) {
       const units = unitsOf(this.nameLength(id));
-      const [from, to] = [this.#records.word(id, NAME), names.take(units)];
+      const from = this.#records.word(id, NAME);
+      const to = names.take(units);
       copyWords(old.words(from), old.wordAt(from), names.words(to), names.wordAt(to), (units * NAME_UNIT_BYTES) / 4);
       this.#records.setWord(id, NAME, to);
     }

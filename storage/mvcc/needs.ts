@@ -55,7 +55,8 @@ export class Needs {
 
   #operations({ ops, nested, reads }: TxnPath): void {
     for (const [i, { request: op }] of ops.entries()) {
-      const [read, path] = [reads.get(i), nested.get(i)];
+      const read = reads.get(i);
+      const path = nested.get(i);
       if (path !== undefined) this.#operations(path);
       else if (read?.type === 'fetch') for (const revision of read.revisions) this.list.push(revision);
       else if (op?.case === 'requestRange' && read === undefined) this.#range(op.requestRange);

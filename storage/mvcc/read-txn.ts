@@ -24,7 +24,8 @@ export function planTxn(store: Store, request: TxnRequest): TxnPlan {
   const compares = planCompares(store, request.compare);
   if (typeof compares === 'boolean') return branch(compares);
   // Plan both branches now, so that a write before `finish` is not visible.
-  const [success, failure] = [branch(true), branch(false)];
+  const success = branch(true);
+  const failure = branch(false);
   return {
     type: 'fetch',
     revisions: compares.revisions,

@@ -29,7 +29,8 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
 
   /** Switches to a new arena. Every list must then be passed to the returned function, which returns its new handle. */
   repack(): (list: RevisionList) => RevisionList {
-    const [old, arena] = [this.#arena, new Arena(UNIT_BYTES)];
+    const old = this.#arena;
+    const arena = new Arena(UNIT_BYTES);
     this.#arena = arena;
     return (list) => {
       if (list === NO_REVISIONS) return list;

@@ -168,7 +168,8 @@ function run(
   before: ContainerStatus,
   { plan, ranMs }: { readonly plan: Plan; readonly ranMs: number },
 ): Step {
-  const [started, ready] = [ranMs >= plan.startedMs, ranMs >= plan.readyMs];
+  const started = ranMs >= plan.startedMs;
+  const ready = ranMs >= plan.readyMs;
   const allocated = resources.requests === undefined ? {} : { allocatedResources: resources.requests };
   const nextMs = Math.min(plan.runMs, started ? NEVER : plan.startedMs, ready ? NEVER : plan.readyMs) - ranMs;
   return { status: { ...before, started, ready, resources, ...allocated }, nextMs };

@@ -89,7 +89,8 @@ function outputOf(pod: Pod, name: string, restarts: number): string {
 function replayedOutput(pod: Pod, container: Container, restarts: number): string | undefined {
   const volumes = (pod.spec.volumes ?? []).filter(({ emptyDir }) => emptyDir !== undefined);
   if (volumes.length === 0 || restarts > NODE_LIMITS.replayedRestarts) return undefined;
-  const [commands, alone] = [new Commands(), { ...pod, spec: { ...pod.spec, volumes } }];
+  const commands = new Commands();
+  const alone = { ...pod, spec: { ...pod.spec, volumes } };
   for (let run = 0; run < restarts; run++) commands.outcomeOf(alone, container, run);
   return commands.outcomeOf(alone, container, restarts).output;
 }

@@ -151,7 +151,9 @@ class PodRunner {
   }
 
   async #run(pod: Pod, kubelet: Kubelet, tools: Tools): Promise<void> {
-    const [key, isNew, { nodeName = '' }] = [keyOf(pod), !pod.status.startTime, pod.spec];
+    const key = keyOf(pod);
+    const isNew = !pod.status.startTime;
+    const { nodeName = '' } = pod.spec;
     if (isNew) this.#file?.reread(tools.clock.wallMs());
     const rules = this.#file?.rules ?? [];
     // The change of the annotations causes another pass.

@@ -61,7 +61,8 @@ export class ClusterView {
    * its neighbours have changed. Returns a function that stops it.
    */
   follow(caches: Informers, onChance: (change: { readonly isFreed: boolean }) => void): () => void {
-    const [nodes, pods] = [caches.of(nodeShape), caches.of(podShape)];
+    const nodes = caches.of(nodeShape);
+    const pods = caches.of(podShape);
     if (nodes === undefined || pods === undefined) return () => undefined;
     const stops = [
       nodes.listen(({ now, before }) => {
@@ -202,7 +203,8 @@ const placedOf = (pod: Pod): PlacedPod => ({
 
 /** Reports whether two states of a Pod are the same to the scheduler. */
 function isAlike(one: Pod, other: Pod): boolean {
-  const [a, b] = [one.metadata, other.metadata];
+  const a = one.metadata;
+  const b = other.metadata;
   if (a.generation !== b.generation || a.deletionTimestamp !== b.deletionTimestamp) return false;
   if (!same(a.labels, b.labels) || workloadOf(one) !== workloadOf(other)) return false;
   return !mayBeResized(one) || same([...heldRequestsOf(one)], [...heldRequestsOf(other)]);

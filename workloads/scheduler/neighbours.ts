@@ -102,7 +102,8 @@ export function repellentsOf(view: ClusterView, pod: Pod, labelsOf: NamespaceLab
   for (const nominee of view.nominees()) for (const key of keysOf(nominee)) byKey.set(key, new Map());
   for (const { nodeInfo, placed } of view.repellent.values())
     for (const key of new Set(keysOf(placed.pod))) {
-      const [domain, counts] = [domainOf(nodeInfo.node, key), byKey.get(key) ?? new Map<string, number>()];
+      const domain = domainOf(nodeInfo.node, key);
+      const counts = byKey.get(key) ?? new Map<string, number>();
       if (domain !== undefined) byKey.set(key, counts.set(domain, (counts.get(domain) ?? 0) + 1));
     }
   const keySetOf = memoize((owner: Pod) => new Set(keysOf(owner)));

@@ -140,7 +140,8 @@ function isLess(a: Eviction, b: Eviction): boolean {
     victims.length,
     -startMsOf(victims[0]),
   ];
-  const [left, right] = [cost(a), cost(b)];
+  const left = cost(a);
+  const right = cost(b);
   const at = left.findIndex((value, i) => value !== right[i]);
   return at >= 0 && (left[at] ?? 0) < (right[at] ?? 0);
 }

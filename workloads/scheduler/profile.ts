@@ -121,7 +121,8 @@ function strategyErrors(
   { type = '', resources = [], requestedToCapacityRatio }: ScoringStrategy,
   field: string,
 ): Errors {
-  const [points, place] = [requestedToCapacityRatio?.shape ?? [], `${field}.requestedToCapacityRatio`];
+  const points = requestedToCapacityRatio?.shape ?? [];
+  const place = `${field}.requestedToCapacityRatio`;
   const hasShape = type === 'RequestedToCapacityRatio';
   return [
     ...oneOf(type, STRATEGIES, `${field}.type`),

@@ -278,7 +278,8 @@ function followCluster(
   }) => void,
 ): Watch {
   return (caches) => {
-    const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
+    const pods = caches.of(podShape);
+    const nodes = caches.of(nodeShape);
     if (pods === undefined || nodes === undefined) return undefined;
     const slices = caches.of(resourceSlice);
     const claims = caches.of(resourceClaim);

@@ -116,7 +116,8 @@ function podAffinityPoints(pod: Pod, nodeInfos: readonly NodeInfo[], { view, lab
   const attraction = attractionOf(view, pod, labelsOf);
   if (attraction === undefined) return [];
   const values = nodeInfos.map(({ node }) => attraction(node));
-  const [least, most] = [Math.min(...values), Math.max(...values)];
+  const least = Math.min(...values);
+  const most = Math.max(...values);
   // This plugin divides first, which rounds differently from `relative`.
   return most === least ? [] : values.map((value) => Math.floor(100 * ((value - least) / (most - least))));
 }
@@ -133,7 +134,8 @@ function storagePoints({ volumes }: PodRequirements, nodeInfos: readonly NodeInf
 }
 
 /** Sizes of images that are already on a node count from the first to the second value, which is for each container. */
-const [SMALL_BYTES, LARGE_BYTES] = [23 * 2 ** 20, 1000 * 2 ** 20];
+const SMALL_BYTES = 23 * 2 ** 20;
+const LARGE_BYTES = 1000 * 2 ** 20;
 
 /** Prefers nodes that have the images. One that few nodes have counts less, so that those do not get all Pods. */
 function imagePoints({ spec }: Pod, nodeInfos: readonly NodeInfo[], { view, features }: Cluster): Points {

@@ -40,7 +40,9 @@ export function spreadPoints(
       if (domain !== undefined) costs[i] = (costs[i] ?? 0) + (count(nodeInfo, domain) * weight + (maxSkew - 1));
     });
   }
-  let [least, most, next] = [Number.POSITIVE_INFINITY, 0, 0];
+  let least = Number.POSITIVE_INFINITY;
+  let most = 0;
+  let next = 0;
   for (const cost of costs) {
     least = Math.min(least, Math.round(cost));
     most = Math.max(most, Math.round(cost));

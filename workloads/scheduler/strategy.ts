@@ -11,7 +11,9 @@ const DEFAULT_RESOURCES: NonNullable<ScoringStrategy['resources']> = [{ name: 'c
 export function strategyPoints(strategy: ScoringStrategy, requirements: PodRequirements, nodeInfo: NodeInfo): number {
   const { type, resources = DEFAULT_RESOURCES } = strategy;
   const curve = strategy.requestedToCapacityRatio?.shape;
-  let [sum, exactSum, weights] = [0, 0, 0];
+  let sum = 0;
+  let exactSum = 0;
+  let weights = 0;
   for (const { name = '', weight = 1 } of resources) {
     const [wanted, total] = loadOf(name, requirements, nodeInfo);
     if (total === 0) continue;

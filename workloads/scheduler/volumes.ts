@@ -57,7 +57,8 @@ const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
 export function claimedVolumes(pod: Pod, tools: Tools, assumed: AssumedVolumes): ClaimedVolumes | string {
   const names = claimsOf(pod);
   if (names.length === 0) return NONE;
-  const [bound, delayed]: [PersistentVolume[], DelayedClaim[]] = [[], []];
+  const bound: PersistentVolume[] = [];
+  const delayed: DelayedClaim[] = [];
   const { namespace = '' } = pod.metadata;
   const exclusive: string[] = [];
   let isUnbound = false;

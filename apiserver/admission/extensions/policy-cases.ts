@@ -89,7 +89,8 @@ async function boundPolicies<P extends Policy, B extends Binding>(
   request: AdmissionRequest,
   services: AdmissionServices,
 ): Promise<readonly (readonly [B, P | undefined])[]> {
-  const [ofBindings, ofPolicies] = [`${kind}admissionpolicybindings`, `${kind}admissionpolicies`];
+  const ofBindings = `${kind}admissionpolicybindings`;
+  const ofPolicies = `${kind}admissionpolicies`;
   const pair = (bindings: readonly B[], policies: readonly P[]) => {
     const named = new Map(policies.map((policy) => [policy.metadata.name ?? '', policy]));
     return bindings.map((binding) => [binding, named.get(binding.spec.policyName ?? '')] as const);

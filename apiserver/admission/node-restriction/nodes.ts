@@ -8,7 +8,8 @@ export function restrictNode({ node, request }: NodeWrite): string | undefined {
   const who = `node ${JSON.stringify(node)}`;
   if (name !== node) return `${who} is not allowed to modify node ${JSON.stringify(name)}`;
   if (operation === 'DELETE') return undefined;
-  const [now, before] = [request.object as Node, request.oldObject as Node | undefined];
+  const now = request.object as Node;
+  const before = request.oldObject as Node | undefined;
   const { configSource } = now.spec;
   const labels = changedLabels(now, before).filter((label) => !mayLabel(label));
   if (before === undefined) {
@@ -24,7 +25,8 @@ export function restrictNode({ node, request }: NodeWrite): string | undefined {
 }
 
 function changedLabels(object: Node, old: Node | undefined): readonly string[] {
-  const [now, before] = [object.metadata.labels ?? {}, old?.metadata.labels ?? {}];
+  const now = object.metadata.labels ?? {};
+  const before = old?.metadata.labels ?? {};
   return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((key) => now[key] !== before[key]).sort();
 }
 

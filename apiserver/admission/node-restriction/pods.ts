@@ -27,7 +27,8 @@ export async function restrictPod(write: NodeWrite): Promise<string | undefined>
 
 function restrictStatus({ node, request }: NodeWrite): string | undefined {
   const who = `node ${JSON.stringify(node)}`;
-  const [now, before] = [request.object as Pod, request.oldObject as Pod];
+  const now = request.object as Pod;
+  const before = request.oldObject as Pod;
   if (before.spec.nodeName !== node)
     return `${who} can only update pod status for pods with spec.nodeName set to itself`;
   if (!same(now.metadata.labels, before.metadata.labels)) return `${who} cannot update labels through pod status`;

@@ -34,7 +34,8 @@ export const certificateSigning = ({ authorizer }: Pick<AdmissionServices, 'auth
   async validate(request) {
     const change = changeOf<CertificateSigningRequest>(request, REQUESTS, ['status']);
     if (request.operation !== 'UPDATE' || change === undefined) return;
-    const [now, before] = [change.object.status, change.old?.status];
+    const now = change.object.status;
+    const before = change.old?.status;
     if (!same(now.certificate, before?.certificate) || !same(now.conditions, before?.conditions))
       await demand(authorizer, request, 'sign');
   },

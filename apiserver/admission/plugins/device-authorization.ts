@@ -49,7 +49,8 @@ async function problemsOf(request: AdmissionRequest, services: Needs): Promise<r
 async function permissionProblems(request: AdmissionRequest, services: Needs): Promise<readonly FieldError[]> {
   const change = changeOf<ResourceClaim>(request, `resourceclaims.${GROUP}`, ['status']);
   if (change?.old === undefined) return [];
-  const [next, old] = [change.object.status, change.old.status];
+  const next = change.object.status;
+  const old = change.old.status;
   if (!isAvailable(services.features, { gate: 'DRAResourceClaimGranularStatusAuthorization' })) return [];
   return [
     ...(await allocation(request, next, old, services)),

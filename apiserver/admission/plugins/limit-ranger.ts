@@ -157,7 +157,8 @@ type Bound = readonly [name: string, bound: Quantity];
 
 function tooLittle(type: string, [name, bound]: Bound, { requests, limits }: Usage): string | undefined {
   const rule = `minimum ${name} usage per ${type} is ${formatQuantity(bound)}`;
-  const [request, limit] = [requests.get(name), limits.get(name)];
+  const request = requests.get(name);
+  const limit = limits.get(name);
   if (request === undefined) return `${rule}.  No request is specified`;
   if (request.nanos < bound.nanos) return `${rule}, but request is ${formatQuantity(request)}`;
   return limit !== undefined && limit.nanos < bound.nanos
@@ -167,7 +168,8 @@ function tooLittle(type: string, [name, bound]: Bound, { requests, limits }: Usa
 
 function tooMuch(type: string, [name, bound]: Bound, { requests, limits }: Usage): string | undefined {
   const rule = `maximum ${name} usage per ${type} is ${formatQuantity(bound)}`;
-  const [request, limit] = [requests.get(name), limits.get(name)];
+  const request = requests.get(name);
+  const limit = limits.get(name);
   if (limit === undefined) return `${rule}.  No limit is specified`;
   if (limit.nanos > bound.nanos) return `${rule}, but limit is ${formatQuantity(limit)}`;
   return request !== undefined && request.nanos > bound.nanos
@@ -177,7 +179,8 @@ function tooMuch(type: string, [name, bound]: Bound, { requests, limits }: Usage
 
 function tooFarApart(type: string, [name, bound]: Bound, { requests, limits }: Usage): string | undefined {
   const rule = `${name} max limit to request ratio per ${type} is ${formatQuantity(bound)}`;
-  const [request, limit] = [requests.get(name)?.nanos ?? 0n, limits.get(name)?.nanos ?? 0n];
+  const request = requests.get(name)?.nanos ?? 0n;
+  const limit = limits.get(name)?.nanos ?? 0n;
   if (request === 0n) return `${rule}, but no request is specified or request is 0`;
   if (limit === 0n) return `${rule}, but no limit is specified or limit is 0`;
   const ratio = Number(limit) / Number(request);

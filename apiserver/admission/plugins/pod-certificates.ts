@@ -28,7 +28,8 @@ export const podCertificateSigning = ({
       const why = "must be set to within 5 minutes of kube-apiserver's current time";
       throw rejection(fieldInvalid('status.notBefore', notBefore, why));
     }
-    const [{ user }, { signerName }] = [request.context, change.old.spec];
+    const { user } = request.context;
+    const { signerName } = change.old.spec;
     if (await mayUseSigner(authorizer, user, { verb: 'sign', signerName })) return;
     const why = `User ${JSON.stringify(user.name)} is not permitted to "sign" for signer ${JSON.stringify(signerName)}`;
     throw rejection(fieldForbidden('spec.signerName', why));

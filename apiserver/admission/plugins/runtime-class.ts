@@ -53,7 +53,8 @@ const OTHER = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined
 
 /** Quantities are compared by value: `1Ki` equals `1024`. */
 function isSameOverhead(a: PodSpec['overhead'], b: PodSpec['overhead']): boolean {
-  const [one, other] = [parseAmounts(a), parseAmounts(b)];
+  const one = parseAmounts(a);
+  const other = parseAmounts(b);
   return one.size === other.size && [...one].every(([name, { nanos }]) => other.get(name)?.nanos === nanos);
 }
 
@@ -66,7 +67,8 @@ function setScheduling(
   for (const [label, value] of Object.entries(nodeSelector)) {
     const own = ownOf(wanted, label);
     if (own === undefined || own === value) continue;
-    const [theirs, ours] = [`runtimeClass.scheduling.nodeSelector[${label}]`, `pod.spec.nodeSelector[${label}]`];
+    const theirs = `runtimeClass.scheduling.nodeSelector[${label}]`;
+    const ours = `pod.spec.nodeSelector[${label}]`;
     throw refused(request, `conflict: ${theirs} = ${value}; ${ours} = ${own}`);
   }
   if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...wanted, ...nodeSelector };

@@ -47,7 +47,8 @@ export function policyOf(labels: Readonly<Record<string, string>> = {}, defaults
     errors.push(fieldInvalid(`metadata.labels[${label}]`, value, why));
   };
   const read = (mode: 'enforce' | 'audit' | 'warn'): Standard & { readonly isValid: boolean } => {
-    const [level, version] = [labels[PREFIX + mode], labels[`${PREFIX}${mode}-version`]];
+    const level = labels[PREFIX + mode];
+    const version = labels[`${PREFIX}${mode}-version`];
     const known = LEVELS.find((one) => one === level);
     if (level !== undefined && known === undefined) wrong(PREFIX + mode, level, `must be one of ${LEVELS.join(', ')}`);
     const minor = /^v1\.(0|[1-9]\d*)$/.exec(version ?? '')?.[1];

@@ -87,7 +87,8 @@ function list(values: readonly string[], field: string, what: string): readonly 
 function validateResources(resources: readonly string[], field: string): readonly FieldError[] {
   if (resources.length === 0) return [fieldRequired(field, '')];
   const errors: FieldError[] = [];
-  const [wholeResources, anyResource] = [new Set<string>(), new Set<string>()];
+  const wholeResources = new Set<string>();
+  const anyResource = new Set<string>();
   let plain = false;
   for (const [i, text] of resources.entries()) {
     const at = `${field}[${i}]`;
@@ -101,7 +102,8 @@ function validateResources(resources: readonly string[], field: string): readonl
       plain = text !== '*';
       continue;
     }
-    const [resource, subresource] = [text.slice(0, slash), text.slice(slash + 1)];
+    const resource = text.slice(0, slash);
+    const subresource = text.slice(slash + 1);
     if (wholeResources.has(resource))
       errors.push(fieldInvalid(at, text, `if '${resource}/*' is present, must not specify ${text}`));
     if (anyResource.has(subresource))

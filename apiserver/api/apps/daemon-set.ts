@@ -280,14 +280,16 @@ function validateUpdateStrategy(
   }
   if (rollingUpdate === undefined) return [fieldRequired(`${field}.rollingUpdate`, '')];
   const { maxUnavailable, maxSurge } = rollingUpdate;
-  const [unavailable, surge] = [`${field}.rollingUpdate.maxUnavailable`, `${field}.rollingUpdate.maxSurge`];
+  const unavailable = `${field}.rollingUpdate.maxUnavailable`;
+  const surge = `${field}.rollingUpdate.maxSurge`;
   const errors = [
     ...countOrPercent(maxUnavailable, unavailable),
     ...countOrPercent(maxSurge, surge),
     ...atMostAll(maxUnavailable, unavailable),
     ...atMostAll(maxSurge, surge),
   ];
-  const [hasUnavailable, hasSurge] = [sizeOf(maxUnavailable) !== 0, sizeOf(maxSurge) !== 0];
+  const hasUnavailable = sizeOf(maxUnavailable) !== 0;
+  const hasSurge = sizeOf(maxSurge) !== 0;
   if (hasUnavailable && hasSurge)
     errors.push(fieldInvalid(surge, maxSurge, 'may not be set when maxUnavailable is non-zero'));
   if (!hasUnavailable && !hasSurge) errors.push(fieldRequired(unavailable, 'cannot be 0 when maxSurge is 0'));

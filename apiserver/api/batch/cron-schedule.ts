@@ -106,7 +106,8 @@ function parseRange(range: string, field: Field): { first: number; last: number;
   const [limits = '', stepText, ...moreSlashes] = range.split('/');
   const [low = '', high, ...moreHyphens] = limits.split('-');
   const isAll = low === '*' || low === '?';
-  let [first, last] = [field.least, field.most];
+  let first = field.least;
+  let last = field.most;
   if (!isAll) {
     first = namedOrNumber(low, field);
     if (moreHyphens.length > 0) throw invalid('too many hyphens');

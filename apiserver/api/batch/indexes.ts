@@ -29,10 +29,13 @@ export function commonIndex(a: string, b: string, completions: number): number |
       .split(',')
       .map((part) => parseInterval(part, completions))
       .filter((interval): interval is Interval => typeof interval !== 'string');
-  const [left, right] = [readable(a), readable(b)];
-  let [i, j] = [0, 0];
+  const left = readable(a);
+  const right = readable(b);
+  let i = 0;
+  let j = 0;
   for (;;) {
-    const [one, other] = [left[i], right[j]];
+    const one = left[i];
+    const other = right[j];
     if (one === undefined || other === undefined) return undefined;
     if (one[0] <= other[1] && other[0] <= one[1]) return Math.max(one[0], other[0]);
     if (one[0] <= other[0]) i++;

@@ -136,7 +136,8 @@ function validateIndexSets({ next, changes }: StatusChange): readonly FieldError
       errors.push(fieldInvalid(`status.${name}`, text, `error parsing ${name}: ${count.problem}`));
   };
   const failedField = 'status.failedIndexes';
-  const [completedChange, failedChange] = [changes('completedIndexes'), changes('failedIndexes')];
+  const completedChange = changes('completedIndexes');
+  const failedChange = changes('failedIndexes');
   const hasLimit = backoffLimitPerIndex !== undefined;
   if (completedChange && completions !== undefined) parse('completedIndexes', completedIndexes);
   if (failedChange && completions !== undefined && hasLimit) parse('failedIndexes', failedIndexes ?? '');

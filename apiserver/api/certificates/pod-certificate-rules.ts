@@ -23,7 +23,8 @@ export function validateRequestSpec(spec: PodCertificateRequestSpec): readonly F
     ...validateUserAnnotations(spec.unverifiedUserAnnotations, 'spec.unverifiedUserAnnotations'),
   ];
   for (const part of ['pod', 'serviceAccount', 'node'] as const) {
-    const [name, uid] = [spec[`${part}Name`], spec[`${part}UID`]];
+    const name = spec[`${part}Name`];
+    const uid = spec[`${part}UID`];
     errors.push(...dns1123Subdomain(name).map((why) => fieldInvalid(`spec.${part}Name`, name, why)));
     if (uid === '') errors.push(fieldInvalid(`spec.${part}UID`, uid, 'must not be empty'));
     if (Buffer.byteLength(uid) > MAX_UID_BYTES) errors.push(fieldTooLong(`spec.${part}UID`, MAX_UID_BYTES));

@@ -31,7 +31,8 @@ export function tokenExpiryMs(secret: Secret): number {
 /** Returns the token in a Secret, or undefined if the Secret is not a well-formed token. */
 export function bootstrapTokenOf(object: Secret): BootstrapToken | undefined {
   if (object.type !== BOOTSTRAP_TOKEN_TYPE) return undefined;
-  const [id, secret] = [secretText(object, 'token-id'), secretText(object, 'token-secret')];
+  const id = secretText(object, 'token-id');
+  const secret = secretText(object, 'token-secret');
   if (!/^[a-z0-9]{6}$/.test(id) || object.metadata.name !== `bootstrap-token-${id}` || secret === '') return undefined;
   const signs = secretText(object, 'usage-bootstrap-signing') === 'true';
   return { id, secret, expiresMs: tokenExpiryMs(object), signs };

@@ -60,7 +60,10 @@ function validateClaimBounds({ type, min = {}, max = {} }: LimitRangeItem, field
 function validateRelations(item: LimitRangeItem, name: string, field: string): Errors {
   const of = (part: Part): string | undefined =>
     item.type === 'Pod' && part.startsWith('default') ? undefined : ownOf(item[part] ?? {}, name);
-  const [max, min, limit, request] = [of('max'), of('min'), of('default'), of('defaultRequest')];
+  const max = of('max');
+  const min = of('min');
+  const limit = of('default');
+  const request = of('defaultRequest');
   const errors: FieldError[] = [];
   const mustNotExceed = (
     small: readonly [string, string | undefined],

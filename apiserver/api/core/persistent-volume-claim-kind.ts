@@ -126,13 +126,15 @@ const annotationOf = ({ metadata }: PersistentVolumeClaim): string | undefined =
 
 /** A claim without a class may be given one, if it matches the class in its annotation. */
 function mayNameClass(next: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
-  const [name, annotation] = [next.spec.storageClassName, annotationOf(old)];
+  const name = next.spec.storageClassName;
+  const annotation = annotationOf(old);
   return name !== undefined && old.spec.storageClassName === undefined && (annotation ?? name) === name;
 }
 
 /** The annotation is immutable, unless the field replaces it. */
 function validateChangedClass(next: PersistentVolumeClaim, old: PersistentVolumeClaim): readonly FieldError[] {
-  const [now, before] = [annotationOf(next), annotationOf(old)];
+  const now = annotationOf(next);
+  const before = annotationOf(old);
   const isMoved = before !== undefined && mayNameClass(next, old) && (now ?? before) === before;
   return isMoved || now === before
     ? []

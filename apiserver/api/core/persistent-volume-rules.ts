@@ -162,7 +162,8 @@ function validateMountOptions({ annotations }: PersistentVolume['metadata'], spe
 export function validateChangedVolume(next: PersistentVolume, old: PersistentVolume): Errors {
   const errors = validateVolume(next, old);
   const mount = validateMountOptions(next.metadata, next.spec).length;
-  const [now, before] = [sourcesOf(next.spec), sourcesOf(old.spec)];
+  const now = sourcesOf(next.spec);
+  const before = sourcesOf(old.spec);
   if (before.csi !== undefined && now.csi !== undefined && before.csi.controllerExpandSecretRef === undefined) {
     const { controllerExpandSecretRef: _, ...csi } = now.csi;
     now.csi = csi;

@@ -28,7 +28,8 @@ export const ephemeralContainersOf = (): Subresource => ({
   hasTable: false,
   verbs: VERBS,
   prepareForUpdate: (next, old) => {
-    const [pod, before] = [next as Pod, old as Pod];
+    const pod = next as Pod;
+    const before = old as Pod;
     const { ephemeralContainers } = pod.spec;
     keepRest(pod, before);
     pod.spec = copyOf(before.spec);
@@ -63,7 +64,8 @@ export const resizeOf = (complete?: (next: Pod, old: Pod) => void): Subresource 
   hasTable: false,
   verbs: VERBS,
   prepareForUpdate: (next, old) => {
-    const [pod, before] = [next as Pod, old as Pod];
+    const pod = next as Pod;
+    const before = old as Pod;
     const { containers, initContainers, resources, volumes } = pod.spec;
     // Validation rejects a changed list of containers, so it must see the list as submitted.
     if (containers?.length !== before.spec.containers?.length) return;

@@ -23,7 +23,8 @@ export function qosClassOf(spec: PodSpec): 'Guaranteed' | 'Burstable' | 'BestEff
     return isPodWithoutLimits || countedOf(one.limits).size === COUNTED.length;
   });
   const isSame = (name: string): boolean => {
-    const [request, limit] = [requests.get(name), limits.get(name)];
+    const request = requests.get(name);
+    const limit = limits.get(name);
     return request !== undefined && limit !== undefined && compareQuantities(request, limit) === 0;
   };
   return areAllLimited && requests.size === limits.size && [...requests.keys()].every(isSame)

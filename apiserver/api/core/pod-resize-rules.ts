@@ -39,7 +39,8 @@ export function validateResize(next: Pod, old: Pod): readonly FieldError[] {
 type Kind = 'containers' | 'initContainers';
 
 function sameContainers(next: PodSpec, old: PodSpec, kind: Kind): Errors {
-  const [after, before] = [next[kind] ?? [], old[kind] ?? []];
+  const after = next[kind] ?? [];
+  const before = old[kind] ?? [];
   if (after.length !== before.length)
     return [fieldForbidden(`spec.${kind}`, `${kind} may not be added or removed on resize`)];
   return after.flatMap(({ name }, i) =>

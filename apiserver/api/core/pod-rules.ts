@@ -60,7 +60,8 @@ const APP_ARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 
 /** Annotations that only a new Pod may have. Source: Kubernetes ValidatePodSpecificAnnotationUpdates. */
 export function validateAnnotationChange(next: Pod, old: Pod): readonly FieldError[] {
-  const [after, before] = [next.metadata.annotations ?? {}, old.metadata.annotations ?? {}];
+  const after = next.metadata.annotations ?? {};
+  const before = old.metadata.annotations ?? {};
   const isFixed = (key: string): boolean => key.startsWith(APP_ARMOR) || key === MIRROR;
   const what = (key: string): string => (key === MIRROR ? 'mirror pod annotation' : 'AppArmor annotations');
   const refuse = (key: string, verb: string): FieldError =>

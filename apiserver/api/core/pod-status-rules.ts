@@ -86,7 +86,8 @@ function validateTransitions(
     restartPolicyRules.some(({ action }) => action === 'RestartAllContainers'),
   );
   if (containers !== undefined && isAllRestarted) return [];
-  const [statuses, named] = [byName(next), byName(containers)];
+  const statuses = byName(next);
+  const named = byName(containers);
   return old.flatMap(({ name, state: { terminated } }, i) => {
     const now = statuses.get(name);
     if (terminated === undefined || now === undefined || now.state.terminated !== undefined) return [];

@@ -71,7 +71,8 @@ export function serviceAccounts(createToken: CreateToken, apiAudiences: readonly
           delete (body as TokenRequest).spec.attestations;
         },
         prepare: (body, parent) => {
-          const [{ metadata, spec }, { metadata: account }] = [body as TokenRequest, parent as ServiceAccount];
+          const { metadata, spec } = body as TokenRequest;
+          const { metadata: account } = parent as ServiceAccount;
           checkAccount(metadata, account);
           Object.assign(metadata, { name: account.name, uid: account.uid });
           if (!spec.audiences?.length) spec.audiences = [...apiAudiences];

@@ -65,7 +65,8 @@ function validateClusterIps(ips: readonly string[], existing: readonly string[] 
  */
 export function validateAddressChange(next: Service, old: Service): readonly FieldError[] {
   if (next.spec.type === 'ExternalName' || old.spec.type === 'ExternalName') return [];
-  const [headless, wasHeadless] = [isHeadless(next), isHeadless(old)];
+  const headless = isHeadless(next);
+  const wasHeadless = isHeadless(old);
   return [
     ...(headless && wasHeadless ? [] : validateIpChange(next, old)),
     ...(headless || wasHeadless ? [] : validateFamilyChange(next, old)),
@@ -75,7 +76,8 @@ export function validateAddressChange(next: Service, old: Service): readonly Fie
 const FIXED = 'may not change once set';
 
 function validateIpChange({ spec }: Service, { spec: before }: Service): readonly FieldError[] {
-  const [ips, old] = [spec.clusterIPs ?? [], before.clusterIPs ?? []];
+  const ips = spec.clusterIPs ?? [];
+  const old = before.clusterIPs ?? [];
   const refuse = (i: number, why: string): FieldError => fieldInvalid(`spec.clusterIPs[${i}]`, spec.clusterIPs, why);
   if (old.length === ips.length) return old.flatMap((ip, i) => (ip === ips[i] ? [] : [refuse(i, FIXED)]));
   const errors: FieldError[] = [];
@@ -86,7 +88,8 @@ function validateIpChange({ spec }: Service, { spec: before }: Service): readonl
 }
 
 function validateFamilyChange({ spec }: Service, { spec: before }: Service): readonly FieldError[] {
-  const [families, old] = [spec.ipFamilies ?? [], before.ipFamilies ?? []];
+  const families = spec.ipFamilies ?? [];
+  const old = before.ipFamilies ?? [];
   const refuse = (value: unknown, why: string): FieldError => fieldInvalid('spec.ipFamilies[0]', value, why);
   if (old.length === families.length)
     return old.flatMap((family, i) => (family === families[i] ? [] : [refuse(spec.ipFamilies, FIXED)]));

@@ -111,7 +111,9 @@ const aloneIfAll = (values: readonly string[], field: string, what: string): rea
     : [];
 
 function validateResourceRule(rule: ResourcePolicyRule, field: string): readonly FieldError[] {
-  const [verbs, apiGroups, resources] = [rule.verbs ?? [], rule.apiGroups ?? [], rule.resources ?? []];
+  const verbs = rule.verbs ?? [];
+  const apiGroups = rule.apiGroups ?? [];
+  const resources = rule.resources ?? [];
   const namespaces = rule.namespaces ?? [];
   const needs = 'resource rules that are not cluster scoped must supply at least one namespace';
   return [

@@ -5,7 +5,8 @@ interface Named {
 /** Returns the newest of several default classes, breaking ties by name. */
 export const newestOf = <T extends Named>(classes: readonly T[]): string | undefined =>
   [...classes].sort((a, b) => {
-    const [older, newer] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''];
+    const older = a.metadata.creationTimestamp ?? '';
+    const newer = b.metadata.creationTimestamp ?? '';
     if (older !== newer) return older < newer ? 1 : -1;
     return (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1;
   })[0]?.metadata.name;

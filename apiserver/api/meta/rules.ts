@@ -53,7 +53,8 @@ export function domainPrefixedPath(value: string, field: string): readonly Field
   const slash = value.indexOf('/');
   if (slash < 1 || slash === value.length - 1)
     return [fieldInvalid(field, value, 'must be a domain-prefixed path (such as "acme.io/foo")')];
-  const [host, path] = [value.slice(0, slash), value.slice(slash + 1)];
+  const host = value.slice(0, slash);
+  const path = value.slice(slash + 1);
   const errors = dns1123Subdomain(host).map((text) => fieldInvalid(field, host, text));
   if (!HTTP_PATH_RE.test(path))
     errors.push(fieldInvalid(field, path, `Invalid path (regex used for validation is '${HTTP_PATH}')`));

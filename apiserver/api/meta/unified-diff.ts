@@ -7,7 +7,8 @@ import type { Json } from '../../scheme/json.ts';
  * util/diff.
  */
 export function unifiedDiff(old: Json, next: Json): string {
-  const [a, b] = [linesOf(old), linesOf(next)];
+  const a = linesOf(old);
+  const b = linesOf(next);
   return diffHunks(a, b)
     .map((hunk) => hunkText(hunk, a, b))
     .join('');
@@ -16,7 +17,8 @@ export function unifiedDiff(old: Json, next: Json): string {
 const linesOf = (value: Json): readonly string[] => writeJson(value, 1).split('\n');
 
 function hunkText(hunk: readonly DiffStep[], a: readonly string[], b: readonly string[]): string {
-  const [first, last] = [hunk[0], hunk.at(-1)];
+  const first = hunk[0];
+  const last = hunk.at(-1);
   if (first === undefined || last === undefined) return '';
   const lines = hunk.flatMap((step) =>
     step.isEqual

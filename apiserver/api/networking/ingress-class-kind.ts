@@ -69,7 +69,8 @@ function validateIngressClass({ spec }: IngressClass): readonly FieldError[] {
 function domainPrefixedPath(value: string, field: string): readonly FieldError[] {
   if (value === '') return [fieldRequired(field, '')];
   const slash = value.indexOf('/');
-  const [host, path] = [value.slice(0, slash), value.slice(slash + 1)];
+  const host = value.slice(0, slash);
+  const path = value.slice(slash + 1);
   if (slash < 1 || path === '')
     return [fieldInvalid(field, value, 'must be a domain-prefixed path (such as "acme.io/foo")')];
   const errors = dns1123Subdomain(host).map((text) => fieldInvalid(field, host, text));

@@ -42,7 +42,8 @@ function validateCidrs(cidrs: readonly string[], spec: ServiceCIDR['spec']): rea
 
 /** The ranges cannot change, except that a second one may be added. */
 function validateChange({ spec }: ServiceCIDR, { spec: before }: ServiceCIDR): readonly FieldError[] {
-  const [cidrs, old] = [spec.cidrs ?? [], before.cidrs ?? []];
+  const cidrs = spec.cidrs ?? [];
+  const old = before.cidrs ?? [];
   const why = 'field is immutable';
   const isExtended = old.length === 1 && cidrs.length === 2;
   if (cidrs.length !== old.length && !isExtended) return [fieldInvalid(FIELD, cidrs, why)];

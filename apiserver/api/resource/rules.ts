@@ -186,13 +186,16 @@ export function validateBindingConditions(
   givenFailures: readonly string[] | undefined,
   field: string,
 ): readonly FieldError[] {
-  const [conditions, failures] = [given ?? [], givenFailures ?? []];
-  const [good, bad] = [`${field}.bindingConditions`, `${field}.bindingFailureConditions`];
+  const conditions = given ?? [];
+  const failures = givenFailures ?? [];
+  const good = `${field}.bindingConditions`;
+  const bad = `${field}.bindingFailureConditions`;
   const errors = [
     ...validateList(conditions, MAX_BINDING_CONDITIONS, good, validateQualified),
     ...validateList(failures, MAX_BINDING_CONDITIONS, bad, validateQualified),
   ];
-  const [isConditionRepeated, isFailureRepeated] = [repeats(conditions), repeats(failures)];
+  const isConditionRepeated = repeats(conditions);
+  const isFailureRepeated = repeats(failures);
   for (const [i, name] of conditions.entries())
     if (isConditionRepeated[i]) errors.push(fieldDuplicate(`${good}[${i}]`, name));
   for (const [i, name] of failures.entries()) {

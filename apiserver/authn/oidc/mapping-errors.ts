@@ -57,7 +57,8 @@ export function ruleErrors(rules: Rules, path: string): readonly FieldError[] {
 
 export function mappingErrors(mappings: ClaimMappings, rules: Rules, path: string): readonly FieldError[] {
   const { username, groups, uid, extra = [] } = mappings;
-  const [uidClaim, uidExpression] = [uid.claim ?? '', uid.expression ?? ''];
+  const uidClaim = uid.claim ?? '';
+  const uidExpression = uid.expression ?? '';
   const name = username.expression ?? '';
   const verified = [name, ...extra.map((one) => one.valueExpression), ...rules.map((rule) => rule.expression ?? '')];
   const unverified =

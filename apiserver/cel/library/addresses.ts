@@ -97,7 +97,8 @@ export function addressText(bytes: readonly number[]): string {
   const groups = Array.from({ length: 8 }, (_, i) =>
     (((bytes[2 * i] ?? 0) << 8) | (bytes[2 * i + 1] ?? 0)).toString(16),
   );
-  let [start, length] = [-1, 1];
+  let start = -1;
+  let length = 1;
   for (let i = 0; i < 8; i++) {
     let end = i;
     while (groups[end] === '0') end++;

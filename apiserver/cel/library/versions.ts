@@ -82,10 +82,12 @@ function versionOrder(a: Version, b: Version): number {
   if (a.before.length === 0 || b.before.length === 0) return Math.sign(b.before.length - a.before.length);
   countWork(a.before.length);
   for (let i = 0; i < Math.max(a.before.length, b.before.length); i++) {
-    const [one, other] = [a.before[i], b.before[i]];
+    const one = a.before[i];
+    const other = b.before[i];
     if (one === other) continue;
     if (one === undefined || other === undefined) return one === undefined ? -1 : 1;
-    const [isNumber, otherIsNumber] = [/^\d+$/.test(one), /^\d+$/.test(other)];
+    const isNumber = /^\d+$/.test(one);
+    const otherIsNumber = /^\d+$/.test(other);
     if (isNumber && otherIsNumber) return BigInt(one) < BigInt(other) ? -1 : 1;
     if (isNumber !== otherIsNumber) return isNumber ? -1 : 1;
     return one < other ? -1 : 1;

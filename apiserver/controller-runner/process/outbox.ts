@@ -98,7 +98,8 @@ export class Outbox {
   #sendBatch(): void {
     const messages: string[] = [];
     const parts: (Buffer | undefined)[] = [];
-    let [finished, batchBytes] = [0, 0];
+    let finished = 0;
+    let batchBytes = 0;
     const add = ({ message, body }: Outgoing): void => {
       const text = writeJson(message);
       messages.push(text);

@@ -9,8 +9,10 @@ export function shareValues(value: Json, first: Json | undefined, second: Json |
   // Equal strings are not necessarily the same string in memory.
   if (typeof value !== 'object' || value === null) return value === first ? first : value === second ? second : value;
   if (isArray(value)) {
-    const [a, b] = [isArray(first) ? first : undefined, isArray(second) ? second : undefined];
-    let [isFirst, isSecond] = [a?.length === value.length, b?.length === value.length];
+    const a = isArray(first) ? first : undefined;
+    const b = isArray(second) ? second : undefined;
+    let isFirst = a?.length === value.length;
+    let isSecond = b?.length === value.length;
     for (let i = 0; i < value.length; i++) {
       const item = shareValues(value[i] ?? null, a?.[i], b?.[i]);
       value[i] = item;
@@ -19,8 +21,10 @@ export function shareValues(value: Json, first: Json | undefined, second: Json |
     }
     return (isFirst ? a : isSecond ? b : undefined) ?? (Object.freeze(value) as Json);
   }
-  const [a, b] = [isObject(first) ? first : undefined, isObject(second) ? second : undefined];
-  let [isFirst, isSecond] = [a !== undefined, b !== undefined];
+  const a = isObject(first) ? first : undefined;
+  const b = isObject(second) ? second : undefined;
+  let isFirst = a !== undefined;
+  let isSecond = b !== undefined;
   const names = Object.keys(value);
   for (const name of names) {
     const inA = a && ownOf(a, name);

@@ -53,7 +53,8 @@ export function convertedObjects(
   const webhook = webhookOf(asked[0]);
   const fail = (why: string): ApiError => conversionError(`${webhook} failed: ${why}`);
   const wanted = `${GROUP}/${version}, Kind=ConversionReview`;
-  const [foundVersion, kind] = [textAt(answer, 'apiVersion'), textAt(answer, 'kind')];
+  const foundVersion = textAt(answer, 'apiVersion');
+  const kind = textAt(answer, 'kind');
   const found = `${foundVersion || '/'}, Kind=${kind}`;
   if (version === 'v1' && found !== wanted) throw fail(`expected webhook response of ${wanted}, got ${found}`);
   const response = at(answer, 'response');
@@ -111,7 +112,8 @@ function checkIdentity(
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
-    const [before, after] = [textAt(original, 'metadata', field), textAt(converted, 'metadata', field)];
+    const before = textAt(original, 'metadata', field);
+    const after = textAt(converted, 'metadata', field);
     if (before !== after)
       throw conversionError(
         `${webhookOf(original)} returned invalid object: must have the same ${named}: ${before} != ${after}`,

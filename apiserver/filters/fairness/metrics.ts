@@ -110,7 +110,8 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   const rowOf = (flow: FlowState): Row => {
     const found = known.get(flow);
     if (found !== undefined) return found;
-    const [owner, labels] = [ownerOf(flow), labelsOf(flow)];
+    const owner = ownerOf(flow);
+    const labels = labelsOf(flow);
     const row = {
       dispatched: dispatched(owner, labels),
       regular: took(owner, { ...labels, type: 'regular' }),

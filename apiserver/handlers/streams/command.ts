@@ -7,7 +7,8 @@ import { HANDLER_LIMITS } from '../limits.ts';
 import type { Relay, Upgraded } from './bridge.ts';
 
 /** The versions are equal over SPDY. Over a WebSocket, only v5 can end standard input. */
-export const [V4, V5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io'];
+export const V4 = 'v4.channel.k8s.io';
+export const V5 = 'v5.channel.k8s.io';
 /** The first byte of a WebSocket message. After `close`, the second byte names the channel. */
 export const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 type Stream = Exclude<keyof typeof CHANNEL, 'close'>;

@@ -202,7 +202,8 @@ class Forecaster {
   }
 
   async #keep(volumes: readonly Located[]): Promise<{ keptVolumes: PastValue[]; failed: Located[] }> {
-    const [keptVolumes, failed]: [PastValue[], Located[]] = [[], []];
+    const keptVolumes: PastValue[] = [];
+    const failed: Located[] = [];
     const endMs = this.#state.clock.nowMs() + PAST_LIMITS.pointMs;
     for (const volume of volumes) {
       const kept = this.#state.clock.nowMs() < endMs && (await this.#retained(volume).catch(() => undefined));

@@ -20,7 +20,8 @@ export class StoredPoint {
   readonly unavailable = new Map<string, KeyUnavailable>();
 
   constructor({ prefix, transformerOf, read, clock }: StoredState) {
-    const [unknown, none] = [(): undefined => undefined, async function* (): AsyncGenerator<never> {}];
+    const unknown = (): undefined => undefined;
+    const none = async function* (): AsyncGenerator<never> {};
     const span: Span = { source: 'archive', from: 0, to: 0, read, changes: none, timeOf: unknown, revisionAt: unknown };
     const catalog = new Catalog();
     catalog.replace([], [...builtInResources().values()].flat());

@@ -52,7 +52,8 @@ export function writerOfVersion(
   after: KubeObject,
 ): Manager | undefined {
   const idOf = (one: Manager): string => `${managerKey(one)} ${one.time}`;
-  const [old, all] = [new Set(storedManagers(before ?? {}).map(idOf)), storedManagers(after)];
+  const old = new Set(storedManagers(before ?? {}).map(idOf));
+  const all = storedManagers(after);
   const renewed = all.filter((one) => !old.has(idOf(one)));
   const reverter = renewed.find(({ fields }) => isEmpty(fields));
   if (reverter !== undefined || before === undefined) return reverter ?? renewed[0];

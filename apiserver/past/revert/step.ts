@@ -154,7 +154,9 @@ async function undoUpdates(
   const versions = [before, ...(manager === undefined ? [after] : await versionsOf(query, period, place, after))];
   const notes = new Set<string>();
   const scalers = new Set<Scaler | undefined>();
-  let [wanted, isOverwritten, wasReverted] = [current, false, false];
+  let wanted = current;
+  let isOverwritten = false;
+  let wasReverted = false;
   for (let i = versions.length - 1; i > 0; i--) {
     const change = { before: versions[i - 1] ?? before, after: versions[i] ?? after, current: wanted };
     const writer = manager === undefined ? undefined : writerOfVersion(definition, change.before, change.after);

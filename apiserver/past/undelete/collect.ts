@@ -46,7 +46,8 @@ export class Collection {
   /** Adds roots of one span, oldest first, and authorizes every object. Errors: ApiError 403, 413. */
   async add(roots: readonly Root[]): Promise<void> {
     const { objects } = this.#query;
-    const [first, last] = [roots[0]?.point, roots.at(-1)?.point];
+    const first = roots[0]?.point;
+    const last = roots.at(-1)?.point;
     if (first === undefined || last === undefined) return;
     const resources = await (first.revision === last.revision ? objects.resources(last) : objects.resourcesUntil(last));
     const links = await this.#links(roots, { resources, first, last });

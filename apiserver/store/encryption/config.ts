@@ -81,7 +81,8 @@ function errorsOf({ resources = [] }: EncryptionConfiguration): readonly FieldEr
   if (resources.length === 0) return [atLeastOne('resources')];
   const kmsNames = new Set<string>();
   return resources.flatMap(({ resources: names = [], providers = [] }, index) => {
-    const [here, there] = [`resources[${index}].resources`, `resources[${index}].providers`];
+    const here = `resources[${index}].resources`;
+    const there = `resources[${index}].providers`;
     return [
       ...(names.length === 0 ? [atLeastOne(here)] : []),
       ...resourceErrors(names, here),

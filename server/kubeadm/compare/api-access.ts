@@ -68,7 +68,8 @@ async function present({ address }: Server, identity: Identity): Promise<Recepti
 function findDifference({ real, own }: Pair<Reception>): string | undefined {
   const verdicts = ({ answers }: Reception): readonly string[] =>
     answers.map((answer) => ([0, 401, 403].includes(answer.status) ? describeAnswer(answer) : 'access'));
-  const [theirs, ours] = [verdicts(real), verdicts(own)];
+  const theirs = verdicts(real);
+  const ours = verdicts(own);
   const index = theirs.findIndex((verdict, i) => verdict !== ours[i]);
   if (index >= 0)
     return `for ${PATHS[index - 1] ?? 'a SelfSubjectReview'}, the kube-apiserver gives ${theirs[index]}, and Keelson ${ours[index]}`;
@@ -112,7 +113,8 @@ async function comparePermissions(
     const { real, own } = await onBoth(servers, (server) =>
       server.review<{ status: { allowed?: boolean } }>('/apis/authorization.k8s.io/v1/subjectaccessreviews', spec),
     );
-    const [theirs, ours] = [real.body.status?.allowed, own.body.status?.allowed];
+    const theirs = real.body.status?.allowed;
+    const ours = own.body.status?.allowed;
     if (theirs === undefined) return report.fail(name, `a SubjectAccessReview gives ${describeAnswer(real)}`);
     if (theirs !== ours) differences.push(`${ours ? 'may' : 'may not'} ${text}`);
   }

@@ -36,11 +36,14 @@ export const serves = (discovered: Discovered, apiVersion: string, plural: strin
 /** Reports the versions, resources, verbs and names that only one server has. */
 export function compareDiscovery(discovered: Pair<Discovered>, report: Report): void {
   for (const version of new Set([...discovered.real.keys(), ...discovered.own.keys()])) {
-    const [name, real, own] = [`discovery/${version}`, discovered.real.get(version), discovered.own.get(version)];
+    const name = `discovery/${version}`;
+    const real = discovered.real.get(version);
+    const own = discovered.own.get(version);
     if (real !== undefined && !isSuccess(real)) report.skip(name, `the kube-apiserver gives ${describeAnswer(real)}`);
     else if (own !== undefined && !isSuccess(own)) report.differ(name, `Keelson gives ${describeAnswer(own)}`);
     else {
-      const [lost, added] = [onlyIn(real, own), onlyIn(own, real)];
+      const lost = onlyIn(real, own);
+      const added = onlyIn(own, real);
       if (lost.length > 0) report.differ(name, `Keelson does not serve ${listSome(lost)}`);
       if (added.length > 0) report.add(`${name}/added`, `only Keelson serves ${listSome(added)}`);
     }

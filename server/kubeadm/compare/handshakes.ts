@@ -32,7 +32,8 @@ export async function compareHandshakes(addresses: Pair<Address>, options: Hands
   const { serverNames, restrictsSuites, report } = options;
   const { real, own } = await onBoth(addresses, (address) => probe(address, serverNames));
   for (const aspect of Object.keys(real) as (keyof Offer)[]) {
-    const [lost, added] = [without(real[aspect], own[aspect]), without(own[aspect], real[aspect])];
+    const lost = without(real[aspect], own[aspect]);
+    const added = without(own[aspect], real[aspect]);
     const message = [
       ...(lost.length > 0 ? [`only the kube-apiserver has ${listSome(lost)}`] : []),
       ...(added.length > 0 && aspect !== 'names' ? [`only Keelson has ${listSome(added)}`] : []),

@@ -122,7 +122,8 @@ export class WorkerLink implements WorkerRole, SharedPort, SharedEnforcement, Se
   }
 
   async #exchange(): Promise<void> {
-    const [memory, accounts] = [this.#memory, this.#own?.accounts];
+    const memory = this.#memory;
+    const accounts = this.#own?.accounts;
     this.#others = await this.#call('exchange', {
       connections: this.#clients.size,
       busyMs: performance.eventLoopUtilization().active,

@@ -18,7 +18,8 @@ const NAMES = ['max-request-bytes', 'max-txn-ops', 'quota-backend-bytes'] as con
 type Limits = Readonly<Record<(typeof NAMES)[number], number | undefined>>;
 
 /** Source: etcd server/etcdserver/api/v3rpc/grpc.go, grpcOverheadBytes; server/storage/quota.go, DefaultQuotaBytes. */
-const [GRPC_OVERHEAD_BYTES, DEFAULT_QUOTA_BYTES] = [512 * 1024, 2 * 1024 ** 3];
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
 
 const PROBE = { timeoutMs: ADOPT_LIMITS.probeMs };
 
@@ -110,7 +111,8 @@ async function probeOperations(kv: KvClient): Promise<number | undefined> {
       (error: unknown) =>
         error instanceof StoreError && error.code === 'TOO_MANY_OPS' ? false : Promise.reject(error),
     );
-  let [accepted, rejected]: [number, number] = [Settings.of('master').get('max-txn-ops'), ADOPT_LIMITS.probeOperations];
+  let accepted: number = Settings.of('master').get('max-txn-ops');
+  let rejected: number = ADOPT_LIMITS.probeOperations;
   if (!(await isAccepted(accepted + 1))) return accepted;
   if (await isAccepted(rejected)) return undefined;
   while (rejected - accepted > 1) {

@@ -42,7 +42,8 @@ export function readKubeadmPki(flags: Flags): KubeadmPki {
   const serving = new X509Certificate(read(flags, 'tls-cert-file', certificatesOf));
   if (!isIssued(flags, 'tls-cert-file', ca))
     throw new UsageError("--tls-cert-file is not from the cluster's CA; serve it with --tls-sni-cert-key instead");
-  const [store, proxy] = [readStoreCa(flags), readCa(flags, 'requestheader-client-ca-file')];
+  const store = readStoreCa(flags);
+  const proxy = readCa(flags, 'requestheader-client-ca-file');
   const isUsualProxy =
     proxy !== undefined && Object.entries(REQUEST_HEADERS).every(([name, text]) => flags.get(name) === text);
   return {
@@ -66,7 +67,8 @@ export function readKubeadmPki(flags: Flags): KubeadmPki {
 }
 
 function read(flags: Flags, name: string, parse: (text: string, path: string, flag: string) => string): string {
-  const [paths, flag] = [flags.get(name), `--${name}`];
+  const paths = flags.get(name);
+  const flag = `--${name}`;
   if (paths === undefined) throw new UsageError(`${flag} is missing`);
   return paths
     .split(',')
@@ -91,7 +93,8 @@ function readStoreCa(flags: Flags): KeyPair | undefined {
 
 /** Returns undefined unless masters can issue and verify certificates with it. OpenSSL needs a chain up to a root. */
 function readCa(flags: Flags, name: string): KeyPair | undefined {
-  const [keyFile, flag] = [flags.get(name)?.replace(/(?:\.\w+)?$/, '.key'), `--${name}`];
+  const keyFile = flags.get(name)?.replace(/(?:\.\w+)?$/, '.key');
+  const flag = `--${name}`;
   if (keyFile === undefined || !existsSync(keyFile)) return undefined;
   const pair = {
     certificatePem: read(flags, name, certificatesOf),

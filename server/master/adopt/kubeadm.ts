@@ -63,7 +63,8 @@ export function readKubeadm(directory: string, findings: Findings, named?: Relea
     findings.block(path, 'the kubelet would keep running this copy; move it away');
   const pki = findings.attempt('kube-apiserver', () => readKubeadmPki(apiServer.flags));
   const context = { apiServer, release, findings };
-  const [etcd, manager] = [readManifest(directory, 'etcd'), readManifest(directory, 'kube-controller-manager')];
+  const etcd = readManifest(directory, 'etcd');
+  const manager = readManifest(directory, 'kube-controller-manager');
   const controllers = translate('kube-controller-manager', manager, context);
   const scheduler = translate('kube-scheduler', readManifest(directory, 'kube-scheduler'), context);
   const files = new NamedFiles(apiServer);

@@ -37,7 +37,9 @@ export function defaultReleaseOf(apiServer: Manifest): Release {
 
 /** Compares the release of the control plane with the one that Keelson will serve. */
 export function checkVersion({ apiServer, release, kept }: Adopted, findings: Findings): void {
-  const [minor, target, closest] = [servedMinorOf(apiServer), minorOf(release), closestTo(apiServer)];
+  const minor = servedMinorOf(apiServer);
+  const target = minorOf(release);
+  const closest = closestTo(apiServer);
   const { oldestMinor } = ADOPT_LIMITS;
   const range = `Keelson adopts Kubernetes 1.${oldestMinor} to ${NEWEST_RELEASE}`;
   const advice = closest === release ? '' : `, or add --${RELEASE_FLAG}=${closest}`;

@@ -63,7 +63,8 @@ export function findOlderReader(
   print: (line: string) => void,
 ): OlderReader | undefined {
   const { apiServer, settings } = readKubeadm(directory, new Findings());
-  const [minor, release] = [servedMinorOf(apiServer), releaseIn(readCopy(paths)?.settings?.values ?? {})];
+  const minor = servedMinorOf(apiServer);
+  const release = releaseIn(readCopy(paths)?.settings?.values ?? {});
   if (Number.isNaN(minor))
     print(`${apiServer.image} names no release; workloads may roll out if it is older than ${release}`);
   if (!(minor < minorOf(release))) return undefined;
@@ -113,11 +114,9 @@ export async function restoreEtcd(
     );
   const id = exported.sha256.slice(0, 12);
   // The directory itself is often a mount point, so everything happens inside it.
-  const [member, scratch, old] = [
-    join(dataDir, 'member'),
-    join(dataDir, `restoring-${id}`),
-    join(dataDir, `member-before-${id}`),
-  ];
+  const member = join(dataDir, 'member');
+  const scratch = join(dataDir, `restoring-${id}`);
+  const old = join(dataDir, `member-before-${id}`);
   // A repeated command must not replace data to which etcd has written since.
   if (existsSync(old) && existsSync(member)) return;
   if ((await bindOnce(hostOf(peerUrl), Number(new URL(peerUrl).port))) === 'EADDRINUSE')

@@ -70,7 +70,8 @@ export async function findDeparture(
 /** Returns the last segments. They stop at a gap, because a change before it is one from which the cluster returned. */
 function findEndOfLog(segments: readonly Segment[], head: Point): readonly Segment[] {
   const found: Segment[] = [];
-  let [index, sizeBytes] = [head.index, 0];
+  let index = head.index;
+  let sizeBytes = 0;
   for (const segment of segments.toReversed()) {
     const isOld = segment.timeMs < head.timeMs - DEPARTURE_LIMITS.endOfLogMs;
     if (segment.index < index || isOld || sizeBytes > DEPARTURE_LIMITS.endOfLogBytes) break;

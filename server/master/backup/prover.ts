@@ -116,7 +116,8 @@ export class Prover {
 
   async #observe(): Promise<ProofRecord> {
     const { kv, clock } = this.#options;
-    const [before, record] = [this.#record, await readBackupRecord(kv, PROOF)];
+    const before = this.#record;
+    const record = await readBackupRecord(kv, PROOF);
     const { last, prover } = record.value;
     if (record.modRevision !== before?.modRevision) this.#recordAtMs = clock.nowMs();
     if (last !== undefined && last.began !== before?.value.last?.began) {
@@ -167,7 +168,8 @@ export class Prover {
     const { clock, logger, name, times, drill } = this.#options;
     const began = await this.#write({ ...record, prover: name });
     if (began === 0) return;
-    const [timeMs, startMs] = [Math.round(clock.wallMs()), clock.nowMs()];
+    const timeMs = Math.round(clock.wallMs());
+    const startMs = clock.nowMs();
     const attempt: Attempt = { stop: new AbortController() };
     this.#attempt = attempt;
     const end = (result: NonNullable<Attempt['result']>): void => {

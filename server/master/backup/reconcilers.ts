@@ -56,7 +56,8 @@ export function backupReconcilers(
     times: PROOF_TIMES,
     drill,
     backup: () => {
-      const [status, intervalMs] = [backup.status(), master.settings.get('backup-proof-interval')];
+      const status = backup.status();
+      const intervalMs = master.settings.get('backup-proof-interval');
       return status && intervalMs > 0 ? { ...status, intervalMs } : undefined;
     },
   });

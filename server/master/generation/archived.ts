@@ -50,7 +50,8 @@ export class ArchiveWatch {
   /** Errors: ArchiveError. */
   async read(access: ArchiveAccess): Promise<Archived> {
     const { probesPerListing, probesPerMinor } = GENERATION_LIMITS;
-    const [last, subject] = [this.#last, `${access.own?.id} ${access.sealKey}`];
+    const last = this.#last;
+    const subject = `${access.own?.id} ${access.sealKey}`;
     this.forget();
     if (last?.subject === subject && last.sentinels.length > 0 && last.probes < probesPerListing) {
       const due = last.sentinels.filter(({ isMinor }) => isMinor !== true || last.probes % probesPerMinor === 0);
@@ -92,7 +93,8 @@ async function listTimeline({ store, sealKey, own }: ArchiveAccess, timeline: nu
   const small = listed.slice(-objects).filter(({ sizeBytes }) => sizeBytes <= objectBytes);
   const found = await Promise.all(small.map(({ name }) => read(name)));
   const generations = found.map(({ content = '' }) => parseJson(unseal(content, sealKey) ?? '')).filter(isGeneration);
-  const [archived, next] = [new Map([[timeline, generations]]), { name: nextNumbered(folder, listed) }];
+  const archived = new Map([[timeline, generations]]);
+  const next = { name: nextNumbered(folder, listed) };
   // If the last announcement is damaged or expires, it must be repeated, and its number may be used again.
   const last = found.slice(-1).map((sentinel) => ({ ...sentinel, isMinor: true }));
   if (record !== undefined) return { archived, sentinels: [record, next] };

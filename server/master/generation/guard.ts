@@ -153,7 +153,8 @@ export class GenerationGuard {
       [...this.#threats.values()]
         .filter(({ beganMs }) => this.#judge(beganMs) === verdict)
         .map(({ generation }) => generation);
-    const [successors, claimants] = [withVerdict('stop'), this.#hasLeader ? withVerdict('continue') : []];
+    const successors = withVerdict('stop');
+    const claimants = this.#hasLeader ? withVerdict('continue') : [];
     if (successors.length > 0) {
       this.#isFenced = true;
       return this.#end(await fenceSelf(host, successors, this.#peers));
@@ -167,7 +168,8 @@ export class GenerationGuard {
   }
 
   #judge(beganMs: number | undefined): Succession {
-    const [own, nowMs] = [this.#period, this.#host.clock.nowMs()];
+    const own = this.#period;
+    const nowMs = this.#host.clock.nowMs();
     const sinceMs = own && Math.min(own.sinceMs, nowMs - (this.#member.quorum()?.ageMs ?? 0));
     const period = sinceMs === undefined ? undefined : { sinceMs, lastMs: this.#ledMs };
     const verdict = judgeSuccessor(beganMs, period, { nowMs, probationMs: GENERATION_LIMITS.probationMs });

@@ -42,7 +42,8 @@ export function answerChallenge(challenge: string, proofKey: string, state: Mach
 
 /** Returns the state in the response to a challenge, or undefined if the response does not prove the token. */
 export function verifyAnswer(challenge: string, proofKey: string, text: string): MachineState | undefined {
-  const [mac, json] = [text.slice(0, MAC_CHARS), text.slice(MAC_CHARS)];
+  const mac = text.slice(0, MAC_CHARS);
+  const json = text.slice(MAC_CHARS);
   return isEqual(mac, sign(proofKey, ['response', challenge, json])) ? (JSON.parse(json) as MachineState) : undefined;
 }
 

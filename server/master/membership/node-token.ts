@@ -55,7 +55,8 @@ export async function createNodeToken(
   if (adoption === undefined) await prepareForNodes(machine);
   const config = await apiOf(machine)<ConfigMap>('GET', KUBEADM_CONFIG, { tolerated: NOT_FOUND });
   const server = given ?? controlPlaneUrl(config?.data?.['ClusterConfiguration'] ?? '', apiUrl);
-  const [id, secret] = [randomText(machine.random, 6), randomText(machine.random, 16)];
+  const id = randomText(machine.random, 6);
+  const secret = randomText(machine.random, 16);
   const stringData = {
     'token-id': id,
     'token-secret': secret,

@@ -61,7 +61,8 @@ export async function assertAlone(master: StoppedMaster, check: AloneCheck): Pro
 async function findWrites({ machine }: StoppedMaster, check: AloneCheck): Promise<Checked<readonly number[]>> {
   const values = readIntactCopy(machine)?.settings?.values ?? {};
   if (textIn(values, 'backup-url') === '') return unknown('this master knows no archive');
-  const [cluster, what] = [await check.cluster(), `the archive ${nameArchive(values)}`];
+  const cluster = await check.cluster();
+  const what = `the archive ${nameArchive(values)}`;
   const watched = checkIfResponding(values, machine, async (archive): Promise<Checked<readonly number[]>> => {
     // A trial restore has another cluster ID, and must not block the recovery of its original.
     const own = (await archive.timelines()).filter((timeline) => timeline.cluster === cluster);

@@ -82,7 +82,8 @@ async function catchUp(master: Master, member: OpenMember, task: Task): Promise<
   if ((isRead || evidence.lacksKey) && !(await applyTrust(master, member, { records, evidence }))) return 'retry';
   if (!isRead && machine.clock.wallMs() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs)
     return evidence.lacksKey ? 'lacks-key' : 'retry';
-  const [seen, sealKey] = [await readState(member.kv), readSealKey(machine)];
+  const seen = await readState(member.kv);
+  const sealKey = readSealKey(machine);
   const { current, change } = openRecord(seen.record, sealKey) ?? {};
   if (current?.version !== settings.version || change !== undefined) return 'retry';
   if (!(await late.apply({ named, evidence, seen, current, isLeader: member.backup.isLeader }))) return 'retry';
@@ -100,7 +101,8 @@ async function catchUp(master: Master, member: OpenMember, task: Task): Promise<
 /** Reads an archive, and those to which the cluster has moved from it. */
 async function gather({ machine, logger }: Master, records: Records, { named, settings }: Task): Promise<Evidence> {
   const writer = writerOf(storedGeneration(records));
-  const [url, keys] = [urlIn(named.values), keysIn(named.values)];
+  const url = urlIn(named.values);
+  const keys = keysIn(named.values);
   // The operator may have corrected or added the key since.
   const allKeys = keys.length === 0 ? [] : [...keys, ...keysIn(settings.values)];
   const values = url === urlIn(settings.values) ? settings.values : withKeys(url, allKeys);
@@ -146,7 +148,8 @@ export function nextRotationStep(
   own: Authorities,
   newest: Authorities,
 ): { readonly isFinal: boolean; readonly next?: Authorities } | undefined {
-  const [here, there] = [successionOf(own), successionOf(newest)];
+  const here = successionOf(own);
+  const there = successionOf(newest);
   if (here.oldestMs < here.signerMs) return here.oldestMs < there.oldestMs ? { isFinal: true } : undefined;
   if (here.signerMs >= there.signerMs) return undefined;
   return { isFinal: false, next: there.oldestMs === there.newestMs ? newest : signersOf(newest) };

@@ -89,7 +89,8 @@ function mergedRecords(
   const { generation, rotation, revocations, foreignKeys } = plan;
   const { records } = plan.point;
   const { authorities } = plan.keys;
-  const [seen, current] = [SETTINGS_RECORD.in(records), nextSettings(plan)];
+  const seen = SETTINGS_RECORD.in(records);
+  const current = nextSettings(plan);
   const origin = FINGERPRINTS.in(records)?.origin ?? plan.source.keys.origin;
   const isRotated = successionOf(authorities).newestMs > 0;
   const update = current && { current, revertReason: 'the cluster was restored, recovered or resumed' };

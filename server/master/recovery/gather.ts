@@ -35,7 +35,8 @@ export async function askMaster(url: string, pki: string, { connect, files }: Ho
       const { header, isLearner } = await kv.status({ timeoutMs });
       if (isLearner) return {};
       const values = await readRecords(readerOf(kv, timeoutMs));
-      const [head, fromRevision] = [{ revision: header?.revision ?? 0 }, storedGeneration(values).firstRevision ?? 0];
+      const head = { revision: header?.revision ?? 0 };
+      const fromRevision = storedGeneration(values).firstRevision ?? 0;
       const place = `the running master at ${url}`;
       return { histories: [{ place, head, fromRevision, values, deleted: new Set(), isComplete: true }] };
     });

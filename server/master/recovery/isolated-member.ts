@@ -111,7 +111,8 @@ async function endDisagreement(member: Member, kv: KvClient): Promise<void> {
 }
 
 async function view(member: Member, kv: KvClient): Promise<StoreView> {
-  const [cluster, origin] = [await clusterOf(member), await originOf(member)];
+  const cluster = await clusterOf(member);
+  const origin = await originOf(member);
   return { ...(await viewOf(kv)), belongsTo: (timeline) => timeline.cluster === cluster || timeline.id === origin };
 }
 

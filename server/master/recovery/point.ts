@@ -65,7 +65,8 @@ export async function viewOf(kv: KvClient): Promise<StoreView> {
     },
     { timeoutMs: RECOVERY_LIMITS.evidenceMs },
   );
-  const [storeRevision, written] = [header?.revision ?? 0, kvs.map(decodeKeyValue)[0]?.modRevision ?? 0];
+  const storeRevision = header?.revision ?? 0;
+  const written = kvs.map(decodeKeyValue)[0]?.modRevision ?? 0;
   // Only deletions follow the last put, unless `backup restore` or an interrupted attempt has raised the revision.
   const isRaised = storeRevision - written > RAISED_REVISIONS;
   const records = await fetchRecords(kv, [POINT_REVISION, GENERATION], { serializable: true });

@@ -60,7 +60,8 @@ interface Saved {
 async function readSaved(folder: MasterMachine): Promise<Saved> {
   const { pki } = folder;
   if (!hasAuthorities(folder)) readBytes(join(pki, 'ca.crt'), '--pki', folder.files);
-  const [keys, copy] = [readKeys(folder), readCopy(folder)];
+  const keys = readKeys(folder);
+  const copy = readCopy(folder);
   const files = new Map<string, Uint8Array>();
   const add = async (name: string): Promise<void> => {
     const inside = await folder.disk.list(join(pki, name)).catch(() => undefined);

@@ -218,7 +218,8 @@ async function areOthersDown(io: RolloutIo, state: ClusterState): Promise<boolea
 async function waitUntil(io: RolloutIo, isDone: (settled: Settled) => boolean | Promise<boolean>): Promise<Settled> {
   let settled: Settled | undefined;
   const findAwaited = async (state: ClusterState): Promise<string | undefined> => {
-    const [version, awaited] = [state.settings.record?.changeVersion, describeAwaited(state, 'settings')];
+    const version = state.settings.record?.changeVersion;
+    const awaited = describeAwaited(state, 'settings');
     if (version !== undefined) return awaited === undefined ? '' : `version ${version}: ${awaited}`;
     settled = settledIn(io, state);
     if (settled === undefined) return 'waiting for a rotation of the CAs';

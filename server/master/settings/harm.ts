@@ -69,7 +69,8 @@ const RULES: Readonly<Record<NameIn<GuardedTopic>, Rule | 'harmless' | 'keys'>> 
   'service-cluster-ip-range': {
     effect: 'existing Services would lose their addresses',
     isSafe: (before, after) => {
-      const [old, now] = [parseServiceRanges(before.join()), parseServiceRanges(after.join())];
+      const old = parseServiceRanges(before.join());
+      const now = parseServiceRanges(after.join());
       if (typeof old === 'string' || typeof now === 'string') return before.join() === after.join();
       return old.every(({ first, last }, i) => now[i]?.first === first && now[i].last >= last);
     },
@@ -142,6 +143,7 @@ const isWrittenBy = (names: readonly string[], side: Running, resource: GroupRes
 
 /** Encrypts a sample of each resource. Equal names of keys prove nothing. */
 function canRead(reader: Running, writer: Running, resources: readonly GroupResource[]): boolean {
-  const [read, write] = [withoutPlugins(reader), withoutPlugins(writer)];
+  const read = withoutPlugins(reader);
+  const write = withoutPlugins(writer);
   return resources.every((each) => reveal(read(each), write(each).toStorage(SAMPLE, ''), '')?.value.equals(SAMPLE));
 }

@@ -49,7 +49,8 @@ export async function startSettings(master: Master, start: StartSettings, depend
     { version: start.running.version, inherited, own: local.overrides.sources },
     "using the cluster's settings",
   );
-  const [release, named] = [releaseIn(start.running.values), local.namedRelease];
+  const release = releaseIn(start.running.values);
+  const named = local.namedRelease;
   if (named !== undefined && named !== release)
     logger.warn(
       {},

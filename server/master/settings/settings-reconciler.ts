@@ -95,7 +95,8 @@ export class SettingsReconciler {
 
   async #read(): Promise<ClusterView> {
     const cluster = await readCluster(this.#host.kv, { serializable: true });
-    const [state, sealKey] = [cluster.settings, this.#host.sealKey()];
+    const state = cluster.settings;
+    const sealKey = this.#host.sealKey();
     return {
       cluster,
       state,

@@ -10,7 +10,8 @@ import { type MasterMachine, type MasterPaths, requireRecord } from './directory
 import { MASTER_REQUEST } from './limits.ts';
 import { parseJson } from './store.ts';
 
-export const [NOT_FOUND, CONFLICT] = [404, 409];
+export const NOT_FOUND = 404;
+export const CONFLICT = 409;
 /** Maximum number of attempts to write a ConfigMap that other programs change concurrently. */
 const MAX_ATTEMPTS = 10;
 

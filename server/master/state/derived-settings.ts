@@ -41,7 +41,8 @@ export function checkManaged(settings: Settings): void {
 
 /** Returns the address that the flags give this master, if any. Errors: UsageError. */
 export function givenAddress(settings: Settings): string | undefined {
-  const [advertised, bound] = [settings.given('advertise-address'), settings.given('bind-address')];
+  const advertised = settings.given('advertise-address');
+  const bound = settings.given('bind-address');
   if (advertised === undefined) return bound === undefined || isUnspecified(bound) ? undefined : bound;
   if (isIP(advertised) !== 0 && !isUnspecified(advertised)) return advertised;
   throw new UsageError(`invalid value "${advertised}" for --advertise-address: must be one IP address of this machine`);

@@ -227,7 +227,8 @@ export async function assertNotForeign(
   const reject = (dir: string, owner: string): never => {
     throw new UsageError(`--data-dir: ${dir} holds the data of ${owner}; choose another`);
   };
-  const [outer, inner] = [await classify(root), await classify(store)];
+  const outer = await classify(root);
+  const inner = await classify(store);
   if (outer?.isUsed) reject(root, 'a member that was started without --init or --join');
   if (files.exists(join(root, 'cluster.json'))) reject(root, 'keelson up');
   if (outer?.hasEtcd) reject(root, 'etcd');

@@ -73,7 +73,8 @@ export async function createToken(
   const nowMs = Math.floor(clock.wallMs());
   for (const { id, expiresMs } of await listTokens(kv))
     if (expiresMs + MASTER_LIMITS.expiredTokenMs < nowMs) await deleteToken(kv, id);
-  const [id, secret] = [random.hex(4), random.hex(16)];
+  const id = random.hex(4);
+  const secret = random.hex(16);
   const caHash = caHashOf(caPem);
   const stored: StoredToken = { id, secretHash: hash('sha256', secret), expiresMs: nowMs + ttlMs, caHash };
   await commit(kv, [TOKENS.put(stored, id)]);

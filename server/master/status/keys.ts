@@ -7,7 +7,8 @@ import { PROBLEMS, type Problem, problemOf } from './problems.ts';
 export function* diagnoseKeys(cluster: Observation): Iterable<Problem> {
   const { apiServers, unreadable, rejectedKeys = [] } = cluster;
   const having = (wanted: Fault) => (unreadable?.objects ?? []).filter(({ fault }) => fault === wanted);
-  const [waiting, locked] = [having('unavailable'), having('missing-key')];
+  const waiting = having('unavailable');
+  const locked = having('missing-key');
   const rejecters = rejectedKeys.filter(({ isProposed }) => !isProposed).flatMap((key) => key.rejecters);
   const failing = apiServers.filter(({ kmsProblem, master = '' }) => kmsProblem && !rejecters.includes(master));
   const mayBeLost = isOfMasters(cluster) && !apiServers.some(({ ready }) => ready);

@@ -29,7 +29,9 @@ export interface Unpacked {
 
 /** Returns the steps. None of them changes the directory to which the command points. */
 export function archiveSteps({ source, prefix, program, hasManual, files, isBridged }: Unpacked): readonly Step[] {
-  const [home, bridge, command] = [`${prefix}/${HOME}`, `${prefix}/${BRIDGE}`, `${prefix}/${COMMAND}`];
+  const home = `${prefix}/${HOME}`;
+  const bridge = `${prefix}/${BRIDGE}`;
+  const command = `${prefix}/${COMMAND}`;
   const sync = run('sync', '--file-system', `${prefix}/lib`, `${prefix}/bin`);
   const pointTo = (directory: string): readonly Step[] => [
     run('ln', '-sfT', `../${directory}/${program}`, `${command}.new`),

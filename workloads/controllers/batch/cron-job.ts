@@ -48,7 +48,8 @@ export function cronJobController(): ControllerRecord {
     ],
     begin: () => edits.clear(),
     async reconcile(key, tools) {
-      const [cron, edit] = [tools.get(cronJobShape, key.namespace, key.name), edits.get(keyText(key))];
+      const cron = tools.get(cronJobShape, key.namespace, key.name);
+      const edit = edits.get(keyText(key));
       edits.delete(keyText(key));
       if (cron !== undefined) await advance(tools, cron, { isEdited: edit === cron.metadata.resourceVersion });
     },

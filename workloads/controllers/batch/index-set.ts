@@ -26,7 +26,8 @@ export class IndexSet {
   }
 
   has(index: number): boolean {
-    let [low, high] = [0, this.#intervals.length];
+    let low = 0;
+    let high = this.#intervals.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       const [first = 0, last = 0] = this.#intervals[middle] ?? [];

@@ -139,7 +139,8 @@ function recordEnd(tools: Tools, job: Job, { target: { reason, message }, last }
 
 /** A Job starts when it is first seen or resumed. */
 function markRunning(tools: Tools, job: Job, status: JobStatus): void {
-  const [nowMs, message] = [tools.clock.wallMs(), 'Job resumed'];
+  const nowMs = tools.clock.wallMs();
+  const message = 'Job resumed';
   const wasSuspended = isTrue(status, 'Suspended');
   if (wasSuspended || status.startTime === undefined) status.startTime = timestamp(nowMs);
   if (!wasSuspended) return;

@@ -20,7 +20,8 @@ export function scheduleOf(text: string, zone = 'UTC'): Schedule {
   const { minutes, hours, days, months, weekdays } = schedule;
   const local = localTime(schedule.zone ?? zone);
   const fitsDay = ({ day, weekday }: LocalTime): boolean => {
-    const [byDay, byWeekday] = [days.values.has(day), weekdays.values.has(weekday)];
+    const byDay = days.values.has(day);
+    const byWeekday = weekdays.values.has(weekday);
     // When both fields are restricted, either one is enough.
     return days.isWildcard || weekdays.isWildcard ? byDay && byWeekday : byDay || byWeekday;
   };
@@ -47,7 +48,8 @@ export function scheduleOf(text: string, zone = 'UTC'): Schedule {
 /** Returns the last time of a schedule until `untilMs`, given an earlier one. It bisects, so any number may lie between. */
 export function latestTime(times: Schedule, knownMs: number, untilMs: number): number {
   if (times.everyMs !== undefined) return untilMs - ((untilMs - knownMs) % times.everyMs);
-  let [latestMs, endMs] = [knownMs, untilMs];
+  let latestMs = knownMs;
+  let endMs = untilMs;
   while (latestMs < endMs) {
     const middleMs = Math.floor((latestMs + endMs) / 2);
     const nextMs = times.next(middleMs);

@@ -35,7 +35,8 @@ export function pacePods(
   const periodMs = 1000 * Math.ceil(weight / slowPodsPerSecond);
   const nowMs = tools.clock.wallMs();
   // Timestamps compare as strings. One far ahead comes from a wrong clock, and must not stop the workload.
-  const [from, to] = [timestamp(nowMs - periodMs), timestamp(nowMs + periodMs)];
+  const from = timestamp(nowMs - periodMs);
+  const to = timestamp(nowMs + periodMs);
   const isRecent = ({ metadata: { creationTimestamp: time } }: Pod): boolean =>
     (time ?? '') > from && (time ?? '') <= to;
   const allowed = Math.max(0, Math.ceil(slowPodsPerSecond / weight) - pods.filter(isRecent).length);

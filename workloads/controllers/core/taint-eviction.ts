@@ -45,7 +45,8 @@ export function taintEvictionController(): ControllerRecord {
       if (pod === undefined) return;
       if (!pod.spec.nodeName) return pod.metadata.deletionTimestamp ? failAndRemove(tools, pod) : undefined;
       const node = tools.get(nodeShape, '', pod.spec.nodeName);
-      const [key, nowMs] = [keyText({ namespace, name }), tools.clock.wallMs()];
+      const key = keyText({ namespace, name });
+      const nowMs = tools.clock.wallMs();
       if (node === undefined) {
         const sinceMs = lostMs.get(key) ?? nowMs;
         lostMs.set(key, sinceMs);

@@ -52,7 +52,8 @@ export function endpointsController(): ControllerRecord {
     begin: () => triggers.forgetAll(),
     async reconcile(key, tools) {
       const { namespace, name } = key;
-      const [first, seen] = [tools.get(serviceShape, namespace, name), tools.get(endpointsShape, namespace, name)];
+      const first = tools.get(serviceShape, namespace, name);
+      const seen = tools.get(endpointsShape, namespace, name);
       if (triggers.isNew(key) && (first === undefined ? seen !== undefined : seemsIncomplete(tools, first, seen)))
         await tools.fresh(serviceShape, endpointsShape, podShape);
       const service = tools.get(serviceShape, namespace, name);

@@ -17,7 +17,8 @@ export const staleDisruptionController = defineController({
   watches: [relatedInSlices(podShape, (pod) => (staleAtMs(pod) === undefined ? [] : [keyOf(pod)]))],
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);
-    const [dueMs, nowMs] = [pod && staleAtMs(pod), tools.clock.wallMs()];
+    const dueMs = pod && staleAtMs(pod);
+    const nowMs = tools.clock.wallMs();
     if (pod === undefined || dueMs === undefined) return;
     if (dueMs > nowMs) return tools.again(dueMs - nowMs);
     const reset = (draft: Pod): void => {

@@ -77,7 +77,8 @@ const isRequested = (tools: Tools, volume: PersistentVolume): boolean =>
 
 /** Returns why a volume cannot serve a claim. Source: pv_controller.go checkVolumeSatisfyClaim. */
 export function mismatchOf(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
-  const [own, wanted] = [volume.spec, claim.spec];
+  const own = volume.spec;
+  const wanted = claim.spec;
   if (volume.metadata.deletionTimestamp) return `the volume is marked for deletion "${volume.metadata.name}"`;
   if (sizeOf(volume) < amountOf(wanted.resources.requests?.['storage'] ?? '0')) return 'requested PV is too small';
   if (own.claimRef === undefined && classOf(volume) !== classOf(claim)) return 'storageClassName does not match';

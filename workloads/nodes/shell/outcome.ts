@@ -172,7 +172,8 @@ class Shell {
   }
 
   #subshell(command: Command, isTested: boolean): void {
-    const [variables, stopsOnError] = [this.#variables, this.#stopsOnError];
+    const variables = this.#variables;
+    const stopsOnError = this.#stopsOnError;
     this.#variables = new Map(variables);
     this.#spend(variables.size);
     this.#run(command, isTested);
@@ -181,7 +182,8 @@ class Shell {
   }
 
   #background(command: Command): void {
-    const [nowMs, printed] = [this.#nowMs, this.#output?.length];
+    const nowMs = this.#nowMs;
+    const printed = this.#output?.length;
     this.#subshell(command, true);
     if (this.#output?.length !== printed) this.#output = undefined;
     this.#jobsEndMs = Math.max(this.#jobsEndMs, this.#nowMs);

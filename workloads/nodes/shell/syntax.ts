@@ -131,7 +131,8 @@ class Parser {
         return this.#for();
       case 'while':
       case 'until': {
-        const [test, body] = [this.#until('do'), this.#until('done')];
+        const test = this.#until('do');
+        const body = this.#until('done');
         const mayLeave = /\b(?:break|exit)\b/.test(this.#text.slice(from, this.#at));
         const condition: Command = keyword === 'while' ? test : { kind: 'not', command: test };
         return { kind: 'while', condition, body, mayLeave };
@@ -142,14 +143,17 @@ class Parser {
   }
 
   #if(): Command {
-    const [condition, body, closer] = [this.#until('then'), this.#sequence(), this.#token(CLOSER)];
+    const condition = this.#until('then');
+    const body = this.#sequence();
+    const closer = this.#token(CLOSER);
     if (closer !== 'elif' && closer !== 'else' && closer !== 'fi') throw new Unsupported();
     const otherwise = closer === 'elif' ? this.#if() : closer === 'else' ? this.#until('fi') : NOTHING;
     return { kind: 'if', condition, body, otherwise };
   }
 
   #for(): Command {
-    const [name, keyword] = [this.#token(/\w+/y), this.#token(/in\b/y)];
+    const name = this.#token(/\w+/y);
+    const keyword = this.#token(/in\b/y);
     if (name === undefined || keyword === undefined) throw new Unsupported();
     const words: Word[] = [];
     for (let word = this.#word(); word.length > 0; word = this.#word()) words.push(word);
@@ -159,7 +163,8 @@ class Parser {
   }
 
   #simple(): Command {
-    const [words, outputs]: [Word[], Word[]] = [[], []];
+    const words: Word[] = [];
+    const outputs: Word[] = [];
     const from = this.#at;
     let isOpaque = false;
     for (;;) {
@@ -178,7 +183,8 @@ class Parser {
     this.#take(BLANKS);
     const parts: Part[] = [];
     for (;;) {
-      const [plain, single] = [this.#take(/[^\s;&|()<>'"\\$`]+/y), this.#take(/'[^']*'|\\./sy)];
+      const plain = this.#take(/[^\s;&|()<>'"\\$`]+/y);
+      const single = this.#take(/'[^']*'|\\./sy);
       if (plain !== undefined) parts.push({ kind: 'text', text: plain, quoted: false });
       if (single !== undefined) {
         const text = single.startsWith("'") ? single.slice(1, -1) : single.slice(1).replace('\n', '');

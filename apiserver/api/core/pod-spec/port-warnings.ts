@@ -29,8 +29,10 @@ export function portWarnings(spec: PodSpec, field: string): readonly string[] {
 }
 
 function overlapOf(a: ContainerPort, b: ContainerPort): string | undefined {
-  const [ipA, ipB] = [a.hostIP ?? '', b.hostIP ?? ''];
-  const [portA, portB] = [a.hostPort ?? 0, b.hostPort ?? 0];
+  const ipA = a.hostIP ?? '';
+  const ipB = b.hostIP ?? '';
+  const portA = a.hostPort ?? 0;
+  const portB = b.hostPort ?? 0;
   if (ipA === ipB && portA === portB) return 'duplicate';
   if (portA === 0 || portB === 0) return 'overlapping';
   return portA === portB && (ipA === '') !== (ipB === '') ? 'dangerously ambiguous' : undefined;
@@ -45,7 +47,8 @@ export function portNameWarnings(spec: PodSpec, field: string): readonly string[
   const firstPlaces = new Map<string, string>();
   return everyContainer(spec, field).flatMap(({ container, field: place }) =>
     (container.ports ?? []).flatMap(({ name = '' }, i) => {
-      const [at, first] = [`${place}.ports[${i}]`, firstPlaces.get(name)];
+      const at = `${place}.ports[${i}]`;
+      const first = firstPlaces.get(name);
       if (first !== undefined)
         return [
           `${at}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`,

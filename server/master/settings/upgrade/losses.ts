@@ -46,7 +46,8 @@ export type FindLoss = (object: KubeObject) => Loss | undefined;
 /** Returns the test for the objects of a built-in kind, or undefined if none can lose anything. */
 export function lossFinderOf(kind: ResourceDefinition, transition: Transition): FindLoss | undefined {
   const { from, to } = transition;
-  const [[before], [after]] = [withoutFeatures([kind], from), withoutFeatures([kind], to)];
+  const [before] = withoutFeatures([kind], from);
+  const [after] = withoutFeatures([kind], to);
   if (before === undefined) return undefined;
   if (after === undefined)
     return (object) => (isPublished(object) ? { type: 'published' } : { type: 'used', fields: [] });

@@ -61,7 +61,9 @@ export interface Survey {
 
 /** Reads the nodes, and all objects that may use something that goes away. Errors: StoreError. */
 export async function surveyObjects(objects: Objects): Promise<Survey> {
-  const [blockers, warnings, leftovers]: [Finding[], Finding[], Leftover[]] = [[], [], []];
+  const blockers: Finding[] = [];
+  const warnings: Finding[] = [];
+  const leftovers: Leftover[] = [];
   for (const [kind] of builtInResources().values()) {
     const checked = { kind, findLoss: lossFinderOf(kind, objects) };
     if (checked.findLoss === undefined && kind.kind !== 'Node') continue;

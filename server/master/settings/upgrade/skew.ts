@@ -15,7 +15,8 @@ export function findSkew(
   const version = status.nodeInfo?.kubeletVersion ?? '';
   // A simulated node has the version of the API server that registered it.
   if (version.endsWith('+keelson')) return undefined;
-  const [minor, oldest] = [minorIn(version), minorOf(release) - UPGRADE_LIMITS.kubeletSkew];
+  const minor = minorIn(version);
+  const oldest = minorOf(release) - UPGRADE_LIMITS.kubeletSkew;
   if (minor < oldest)
     return { isTooOld: true, message: `its kubelet is 1.${minor}; upgrade it to 1.${oldest} or later` };
   if (minor > minorOf(release))

@@ -99,7 +99,8 @@ export function overtake(own: Generation, others: readonly Generation[], nowMs: 
  * Returns `own` as the successor of all that are `known`. Masters that resume one after another get the same number.
  */
 export function resumeGeneration(own: Generation, known: readonly Generation[], nowMs: number): Generation {
-  const [merged, others] = [known.reduce(merge, own), known.filter(({ id }) => id !== own.id)];
+  const merged = known.reduce(merge, own);
+  const others = known.filter(({ id }) => id !== own.id);
   return others.some((other) => conflictsWith(other, merged)) ? overtake(merged, others, nowMs) : merged;
 }
 

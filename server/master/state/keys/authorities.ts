@@ -145,7 +145,8 @@ function readFolder({ pki, files }: PkiFolder): ReadKeyFile {
 
 function chooseKeys(pki: string, read: ReadKeyFile): ReturnType<typeof readKeys> {
   const spare = parseChecked<Partial<StoredKeys>>(read(SPARE_FILE));
-  const [origin, kept] = [spare?.origin, spare?.authorities];
+  const origin = spare?.origin;
+  const kept = spare?.authorities;
   const pending = parseChecked<Authorities>(read(PENDING_FILE));
   if (pending !== undefined) return { authorities: pending, origin, hasSpare: false };
   if (
@@ -175,7 +176,8 @@ export function findKeyFaults(read: ReadKeyFile): readonly string[] {
 
 /** Checks the files `name.crt` and `name.key` of a CA, and returns the faults. */
 export function findCaFaults(name: string, text: (name: string) => string): readonly string[] {
-  const [certificatePem, keyPem] = [text(`${name}.crt`), text(`${name}.key`)];
+  const certificatePem = text(`${name}.crt`);
+  const keyPem = text(`${name}.key`);
   if (!isKeyPair({ certificatePem, keyPem })) return [`${name}.key does not fit ${name}.crt`];
   return isSignedWithin(certificatePem, certificatePem) ? [] : [`${name}.crt is damaged`];
 }

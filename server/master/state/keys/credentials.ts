@@ -44,7 +44,8 @@ export async function clusterKeys(paths: MasterMachine): Promise<ClusterKeys> {
   const files = readAuthorities(paths);
   const ca = { certificatePem: files['ca.crt'], keyPem: files['ca.key'] };
   const frontProxy = { certificatePem: files['front-proxy-ca.crt'], keyPem: files['front-proxy-ca.key'] };
-  const [admin, serviceAccountKeyPem] = [await readPair(join(paths.pki, 'admin'), paths.disk), files['sa.key']];
+  const admin = await readPair(join(paths.pki, 'admin'), paths.disk);
+  const serviceAccountKeyPem = files['sa.key'];
   const publicPem = createPublicKey(serviceAccountKeyPem).export({ type: 'spki', format: 'pem' }).toString();
   return {
     pki: { ca, admin, serviceAccountKeyPem, serviceAccountPublicPem: publicPem },
@@ -58,7 +59,8 @@ export async function writeAdminKubeconfig(
   server: string,
 ): Promise<void> {
   const { disk } = paths;
-  const [ca, admin] = [await readPair(join(paths.pki, 'ca'), disk), await readPair(join(paths.pki, 'admin'), disk)];
+  const ca = await readPair(join(paths.pki, 'ca'), disk);
+  const admin = await readPair(join(paths.pki, 'admin'), disk);
   const fresh = kubeconfig(server, ca.certificatePem, admin);
   const old = (await loadText(paths.kubeconfig, disk)) ?? fresh;
   // No useful edit changes a single character.

@@ -24,7 +24,9 @@ export interface Envelope {
 }
 
 const CIPHER = 'aes-256-gcm';
-const [KEY_BYTES, NONCE_BYTES, TAG_BYTES] = [32, 12, 16];
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 
 /** Returns a new key for `seal`, as the text of `seal.key`. */
 export const createSealKey = (): string => `${randomBytes(KEY_BYTES).toString('hex')}\n`;

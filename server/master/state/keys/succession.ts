@@ -25,7 +25,8 @@ export function successionOf(authorities: Authorities): Succession {
 
 /** Returns a positive number if `a` succeeds `b`. Keys that have dropped a CA succeed all that still trust it. */
 export function compareSuccession(a: Authorities, b: Authorities): number {
-  const [one, other] = [successionOf(a), successionOf(b)];
+  const one = successionOf(a);
+  const other = successionOf(b);
   return one.oldestMs - other.oldestMs || one.signerMs - other.signerMs || one.newestMs - other.newestMs;
 }
 

@@ -103,7 +103,8 @@ export function sealRecord(
   { seen, sealKey }: { readonly seen: SettingsRecord | undefined; readonly sealKey: string },
 ): SettingsRecord {
   const { changeVersion, reverted } = seen ?? {};
-  const [release, next] = [releaseIn(current.values), releaseIn((change ?? current).values)];
+  const release = releaseIn(current.values);
+  const next = releaseIn((change ?? current).values);
   return {
     version: current.version,
     changeVersion: change?.version,
