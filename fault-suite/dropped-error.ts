@@ -1,7 +1,7 @@
 import type { Finding } from './finding.ts';
 import { hasLostRace } from './investigate.ts';
 import { SUITE_LIMITS } from './limits.ts';
-import { type Progress, type Run, STOPPED, type Suite, type Test, type TestResult } from './suite.ts';
+import type { Progress, Run, Suite, Test, TestResult } from './suite.ts';
 
 /**
  * Confirms with two runs that a test failed in the `first` run because of a dropped error. Returns undefined unless they
@@ -22,12 +22,15 @@ export async function confirmDropped(suite: Suite, suspect: Finding, first: Run)
 
   const blockedMs = SUITE_LIMITS.blockedFactor * durationOf(control, test) + SUITE_LIMITS.blockedMs;
   const hasWaited = durationOf(first, test) > blockedMs;
-  const stopsWhen = ({ running }: Progress): boolean =>
-    hasWaited && running?.test.name === test.name && performance.now() - running.startMs > blockedMs;
+  let isBlocked = false;
+  const stopsWhen = ({ running }: Progress): boolean => {
+    isBlocked ||= hasWaited && running?.test.name === test.name && performance.now() - running.startMs > blockedMs;
+    return isBlocked;
+  };
   const run = await suite.run({ tests, faults, stopsWhen });
   const result = resultIn(run, test);
   if (result?.hasPassed !== false || run.dropped.length === 0 || hasLostRace(result)) return undefined;
-  if (result.message.includes(STOPPED)) return { ...suspect, faults, cause: 'fault' };
+  if (isBlocked) return { ...suspect, faults, cause: 'fault' };
   const isSame = assertionsOf(result.message) === assertionsOf(suspect.message);
   return isSame ? { ...suspect, faults, cause: 'fault', message: result.message, log: run.log } : undefined;
 }

@@ -35,7 +35,10 @@ describe("a suite's report", () => {
     assert.match(readFileSync(join(folder, 'test-1.json'), 'utf8'), /keelson-chaos-test\/1/);
     const evidence = {
       findings: [findingOf('flaky', 'flaky', []), confirmed],
-      ...{ problems: [], notes: [], faults: { tried: 3, untried: 0, absent: 0 }, tests: { hit: 2, all: 3 } },
+      problems: [],
+      notes: [],
+      faults: { tried: 3, untried: 0, absent: 0 },
+      tests: { hit: 2, all: 3 },
       survivors: [{ suite: 'op', test: 'sound', faults: 2 }],
     };
     const { text } = report.finish(evidence, { outcome: 'failed', requiresComplete: false, durationMs: 1 });
