@@ -14,9 +14,11 @@ export function diagnoseConflict({ generation = 1, otherGenerations = [], member
   return otherGenerations.map(({ url, timeline, ...other }) => {
     const claim = url === undefined ? 'claims to replace it' : `accepts writes too, at ${url}`;
     const resume = 'if it has served clients or revoked credentials, also resume the masters of this one';
+    // `cluster resume` knows the other generation only from the archive.
+    const repeat = 'if there is nothing to resume, repeat its revocations on this one';
     const remove = `if not, and its backup may be deleted, run keelson backup remove --timeline ${timeline}`;
     const steps = [
-      ...(other.number < generation ? [] : [resume]),
+      ...(other.number < generation ? [] : [resume, ...(timeline === undefined ? [repeat] : [])]),
       ...(timeline === undefined ? [] : [remove]),
       ...(splitOff.length === 0 ? [] : [`replace ${splitOff.join(', ')} like a lost master`]),
     ];
