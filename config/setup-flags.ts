@@ -65,7 +65,7 @@ export const SETUP_WORKER_FLAGS = {
 } as const;
 
 export const SETUP_UPDATE_FLAGS = {
-  package: { type: 'text', value: 'FILE', help: "Keelson's new Debian package, RPM or archive" },
+  package: { type: 'text', value: 'FILE', help: "Keelson's new Debian package, RPM or tarball" },
   drain: { type: 'switch', help: 'drain the node before its kubelet or runtime changes', default: 'true' },
   'wait-for-masters': { type: 'switch', help: 'on a master, wait while another one is down', default: 'true' },
   timeout: { type: 'duration', help: 'how long to wait for the other masters, and for the drain', default: '10m' },

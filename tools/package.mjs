@@ -1,4 +1,4 @@
-// `npm run package [-- FOLDER] [--only=tar,deb,rpm,image]`: builds an archive, a Debian package, an RPM and a container
+// `npm run package [-- FOLDER] [--only=tar,deb,rpm,image]`: builds a tarball, a Debian package, an RPM and a container
 // image that need neither Node nor npm. All have the same tree, and the Node that runs this program. It downloads
 // nothing. The manual is docs/start/install.md. `--tarball=FILE` saves time if `npm pack` has already written FILE from
 // this checkout. The folder also gets that npm package, the Helm chart, the wheel of the pytest plugin, a list of the
@@ -20,7 +20,7 @@ import { fillTree, PATHS } from './package/tree.mjs';
 import { writeWheel } from './package/wheel.mjs';
 
 const FORMATS = [
-  { name: 'tar', program: 'tar', write: writeArchive },
+  { name: 'tar', program: 'tar', write: writeTarball },
   { name: 'deb', program: 'dpkg-deb', write: writeDebianPackage },
   { name: 'rpm', program: 'rpmbuild', write: writeRpm },
   { name: 'image', program: 'dpkg-query', write: writeImage },
@@ -83,7 +83,7 @@ async function pack() {
 }
 
 /** It has no entries for shared folders such as bin/, so unpacking it leaves their owners and modes alone. */
-async function writeArchive() {
+async function writeTarball() {
   const name = `keelson-${version}-linux-${process.arch}.tar.gz`;
   await run('tar', [
     '-I',

@@ -77,7 +77,7 @@ function checkOwnership({ facts, request, cluster }: SetupState): readonly Findi
     ...conflict(
       'Package',
       !facts.units['keelson-server'] || !facts.units['keelson-balance'],
-      "Keelson's units are missing; install its Debian package, RPM or archive",
+      "Keelson's units are missing; install its Debian package, RPM or tarball",
     ),
   ];
 }

@@ -93,9 +93,9 @@ export function proofMetrics(
     value === undefined ? [] : [{ name: METRIC_PREFIX + name, type: 'gauge', value, help }];
   const { isProven, last } = status;
   return [
-    ...gauge('proven', Number(isProven), 'Whether the last trial restore succeeded and is recent.'),
-    ...gauge('proof_age_seconds', last && last.ageMs / 1000, 'Time since the last trial restore began.'),
-    ...gauge('proof_duration_seconds', last && last.tookMs / 1000, 'Duration of the last trial restore.'),
+    ...gauge('proven', Number(isProven), 'Whether the last proof of the backup succeeded and is recent.'),
+    ...gauge('proof_age_seconds', last && last.ageMs / 1000, 'Time since the last proof of the backup began.'),
+    ...gauge('proof_duration_seconds', last && last.tookMs / 1000, 'Duration of the last proof of the backup.'),
   ];
 }
 

@@ -16,11 +16,11 @@ import type { Facts, PackageFile, Step } from '../model.ts';
 import { RUN_DIRECTORY } from '../places.ts';
 import { execute, locate, query, SYSTEM_PATH, succeeds } from '../program.ts';
 import { isUnfinished, run } from '../steps.ts';
-import { archiveSteps, BRIDGE, COMMAND, HOME, MANUAL, type Unpacked } from './archive.ts';
+import { BRIDGE, COMMAND, HOME, MANUAL, tarballSteps, type Unpacked } from './tarball.ts';
 
 /** /var and /tmp may not allow programs. */
 const STAGE = '/usr/local/lib/keelson-update';
-const ARCHIVE_PREFIX = '/usr/local';
+const TARBALL_PREFIX = '/usr/local';
 
 /** Reports whether this process is the program of an unpacked package. */
 export const isStaged = (): boolean => process.argv[1]?.startsWith(`${STAGE}/`) === true;
@@ -36,11 +36,11 @@ export async function installationOf({ path, format }: PackageFile, facts: Facts
   if (isSame && !isUnfinished(facts, 'package')) return [];
   if (format === 'deb') return aptInstall('--reinstall', '--allow-downgrades', '--allow-change-held-packages', path);
   if (format === 'rpm') return [run('rpm', '--upgrade', '--force', path)];
-  return [...archiveSteps(await inspectArchive(`${STAGE}/usr`, ARCHIVE_PREFIX)), run('systemctl', 'daemon-reload')];
+  return [...tarballSteps(await inspectTarball(`${STAGE}/usr`, TARBALL_PREFIX)), run('systemctl', 'daemon-reload')];
 }
 
-/** Observes an archive that is unpacked in `source`, and its installation in `prefix`. Errors: ExitError. */
-export async function inspectArchive(source: string, prefix: string): Promise<Unpacked> {
+/** Observes a tarball that is unpacked in `source`, and its installation in `prefix`. Errors: ExitError. */
+export async function inspectTarball(source: string, prefix: string): Promise<Unpacked> {
   const found = await execute([
     'find',
     source,
@@ -69,10 +69,10 @@ export async function inspectArchive(source: string, prefix: string): Promise<Un
 /** Runs this command line with the package's program, and returns its exit code. Errors: UsageError. */
 export function runStaged(file: PackageFile): Promise<number> {
   const home = installedHome();
-  const homes = file.format === 'tar.gz' ? [HOME, BRIDGE].map((each) => `${ARCHIVE_PREFIX}/${each}`) : [`/usr/${HOME}`];
+  const homes = file.format === 'tar.gz' ? [HOME, BRIDGE].map((each) => `${TARBALL_PREFIX}/${each}`) : [`/usr/${HOME}`];
   if (!homes.includes(home))
     throw new UsageError(
-      `--package: Keelson is installed in ${home}, so use ${file.format === 'tar.gz' ? 'the Debian package or the RPM' : 'the archive'}`,
+      `--package: Keelson is installed in ${home}, so use ${file.format === 'tar.gz' ? 'the Debian package or the RPM' : 'the tarball'}`,
     );
   const clear = () => rm(STAGE, { recursive: true, force: true });
   return withLock(join(RUN_DIRECTORY, 'package'), async () => {

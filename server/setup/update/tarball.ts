@@ -1,5 +1,5 @@
 /**
- * Installs an unpacked archive. Two directories cannot be exchanged in one step, but a link can be replaced. So the
+ * Installs an unpacked tarball. Two directories cannot be exchanged in one step, but a link can be replaced. So the
  * command's link points to a bridge, a complete copy of the new version, while the installed directory is replaced.
  * After any interruption, `keelson` is entirely the old version or entirely the new one. It does no I/O.
  */
@@ -14,7 +14,7 @@ export const BRIDGE = 'lib/keelson-bridge';
 export const MANUAL = 'share/doc/keelson';
 export const COMMAND = 'bin/keelson';
 
-/** An archive, and the place where it is installed. */
+/** A tarball, and the place where it is installed. */
 export interface Unpacked {
   readonly source: string;
   readonly prefix: string;
@@ -28,7 +28,7 @@ export interface Unpacked {
 }
 
 /** Returns the steps. None of them changes the directory to which the command points. */
-export function archiveSteps({ source, prefix, program, hasManual, files, isBridged }: Unpacked): readonly Step[] {
+export function tarballSteps({ source, prefix, program, hasManual, files, isBridged }: Unpacked): readonly Step[] {
   const home = `${prefix}/${HOME}`;
   const bridge = `${prefix}/${BRIDGE}`;
   const command = `${prefix}/${COMMAND}`;

@@ -4,13 +4,13 @@ import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { shellWord } from '../../base/shell-word.ts';
-import { archiveSteps } from '../../server/setup/update/archive.ts';
-import { inspectArchive } from '../../server/setup/update/package.ts';
+import { inspectTarball } from '../../server/setup/update/package.ts';
+import { tarballSteps } from '../../server/setup/update/tarball.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
 type Command = readonly string[];
 
-/** Writes a tree with the archive's layout. */
+/** Writes a tree with the tarball's layout. */
 function writeRelease(prefix: string, version: string): void {
   const own = ['bin/keelson.mjs', 'dist/code', `only-${version}`].map((file) => `lib/keelson/${file}`);
   for (const file of [...own, 'lib/systemd/system/keelson-server.service', `share/doc/keelson/${version}`]) {
@@ -46,7 +46,7 @@ test('an installation that is killed at any step leaves one whole version, and c
   const prefix = at('prefix');
   for (const version of ['2', '3']) writeRelease(at(version), version);
   const plan = async (version: string): Promise<readonly Command[]> =>
-    archiveSteps(await inspectArchive(at(version), prefix)).flatMap((step) =>
+    tarballSteps(await inspectTarball(at(version), prefix)).flatMap((step) =>
       step.type === 'run' && step.argv[0] !== 'sync' ? [step.argv] : [],
     );
   /** Reports whether the plan had that many steps. A copy is killed before its last file. */
