@@ -1,2 +1,2 @@
 /** The version of this package; the same as in package.json, which a test compares. */
-export const VERSION = '0.6.0';
+export const VERSION = '0.7.0';
