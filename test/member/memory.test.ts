@@ -120,7 +120,10 @@ async function servedMember(t: TestContext) {
 test('unread lists are cut off for a client that reads, and no call leaves a claim behind', TIMEOUT, async (t) => {
   const { budget, url, grpc, list, isIdle } = await servedMember(t);
   const unread = [list(), list(), list()];
-  await until(() => budget.used.responses > 15_000_000 || budget.counts.cutOff > 0);
+  // The claimed bytes also rise while a list is being read, and the next call could overtake such a list.
+  let begun = 0;
+  for (const stream of unread) stream.once('response', () => begun++);
+  await until(() => begun === unread.length || budget.counts.cutOff > 0);
   const json = await exchange(`${url}/v3/kv/range`, {
     method: 'POST',
     body: JSON.stringify({ key: b64('k'), range_end: b64('l') }),
