@@ -4,8 +4,9 @@ import { connectGrpcClient, type GrpcClient, type KvClientOptions } from '../etc
 import { nodeClock } from '../io/node/clock.ts';
 import { sleep } from '../io/timers.ts';
 import { EMPTY_TAKEOVER_ROW, TakeoverPhase, TakeoverService } from '../proto/gen/command.ts';
+import { AlarmType } from '../proto/gen/etcd.ts';
 import { closeEtcd, connectEtcd, findObstacles } from './etcd.ts';
-import { raiseFence } from './fence.ts';
+import { listAlarms, raiseFence } from './fence.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
 
 /** The names of the values of TakeoverPhase. */
@@ -21,6 +22,8 @@ export interface TakeoverStatus {
   readonly revision: number;
   /** Why the members last had to start verifying again, or failed; otherwise empty. */
   readonly problem: string;
+  /** Set by `inspectTakeover` while `freezeMembers` makes the members reject writes. */
+  readonly isFrozen?: true;
 }
 
 /** Returns the reasons why an etcd cannot be taken over. It changes nothing. */
@@ -33,6 +36,16 @@ export function checkEtcd(options: KvClientOptions): Promise<string[]> {
 export function takeoverStatus(members: KvClientOptions): Promise<TakeoverStatus> {
   const kv = connectGrpcClient(members);
   return request(kv, TakeoverPhase.NONE).finally(() => kv.close());
+}
+
+/** Like `takeoverStatus`, and also reports a freeze. */
+export async function inspectTakeover(members: KvClientOptions): Promise<TakeoverStatus> {
+  const status = await takeoverStatus(members);
+  if (status.phase !== 'switched') return status;
+  const kv = connectGrpcClient(members);
+  const alarms = await listAlarms(kv, { timeoutMs: TAKEOVER_LIMITS.requestMs }).finally(() => kv.close());
+  const isFrozen = alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === FREEZE_ID);
+  return isFrozen ? { ...status, isFrozen } : status;
 }
 
 /** Waits until the copy is verified, and switches to it. It can be repeated at any time. Errors: StoreError. */
@@ -58,7 +71,11 @@ export async function abandonTakeover(members: KvClientOptions): Promise<Takeove
  */
 export async function freezeMembers(members: KvClientOptions): Promise<number> {
   const status = await takeoverStatus(members);
-  if (status.phase !== 'switched') throw new StoreError('UNKNOWN', `cannot freeze: ${describeTakeover(status)}`);
+  if (status.phase !== 'switched')
+    throw new StoreError(
+      'UNKNOWN',
+      `cannot freeze: ${describeTakeover(status)}; only members that have switched can be frozen`,
+    );
   const store = connectEtcd(members);
   const call = { timeoutMs: TAKEOVER_LIMITS.requestMs };
   try {
@@ -71,7 +88,8 @@ export async function freezeMembers(members: KvClientOptions): Promise<number> {
 }
 
 /** Explains a state in one line. */
-export function describeTakeover({ phase, problem }: TakeoverStatus): string {
+export function describeTakeover({ phase, problem, isFrozen }: TakeoverStatus): string {
+  if (isFrozen) return 'the members are frozen, and reject all writes: save a snapshot, or run etcdctl alarm disarm';
   return MEANINGS[phase] + (problem === '' ? '' : ` (last problem: ${problem})`);
 }
 

@@ -33,7 +33,9 @@ export function reachMember({ members }: Etcd): Promise<GrpcClient> {
   return Promise.any(members.map((kv) => currentHeader(kv, CALL).then(() => kv))).catch(
     ({ errors }: AggregateError) => {
       const code = errors[0] instanceof StoreError ? errors[0].code : 'UNKNOWN';
-      throw new StoreError(code, `cannot read from etcd: ${messageOf(errors[0])}`);
+      const hint =
+        code === 'AUTH_USER_EMPTY' ? '; it needs a root user, which a member takes from --takeover-user-file' : '';
+      throw new StoreError(code, `cannot read from etcd: ${messageOf(errors[0])}${hint}`);
     },
   );
 }

@@ -19,7 +19,7 @@ export function takeoverCommand(): Command {
     .description(
       'Members that are started with --takeover-endpoints copy a running etcd and forward writes to it. Move all clients to the members, then switch. Every command can be interrupted and repeated.',
     )
-    .addCommand(subcommand('takeover status', 'takeoverStatus').description('show which store commits writes'))
+    .addCommand(subcommand('takeover status', 'inspectTakeover').description('show which store commits writes'))
     .addCommand(
       subcommand('takeover switch', 'switchTakeover').description('fence etcd, and let the members commit writes'),
     )
@@ -29,7 +29,7 @@ export function takeoverCommand(): Command {
     .addCommand(freezeCommand());
 }
 
-function subcommand(name: CommandName, action: 'takeoverStatus' | 'switchTakeover' | 'abandonTakeover'): Command {
+function subcommand(name: CommandName, action: 'inspectTakeover' | 'switchTakeover' | 'abandonTakeover'): Command {
   const command = leafCommand(name).allowExcessArguments(false);
   const given = addSettings(command, FLAGS);
   const print = addOutput(command);

@@ -208,7 +208,9 @@ test('etcd stays fenced after a restart, and the members no longer need it', asy
 test('the way back keeps everything that was written since', async () => {
   const [k1, back] = [connect('k1'), connect('back')];
   const file = join(folder.path, 'back.db');
+  assert.doesNotMatch((await takeover('status')).stdout, /frozen/);
   assert.equal((await takeover('freeze')).code, 0);
+  assert.match((await takeover('status')).stdout, /^switched, revision \d+: the members are frozen/);
   await assert.rejects(put(k1, 'late'), { code: 'CORRUPT' });
   await etcdctl('k2', `snapshot save ${file}`, `snapshot restore ${file} ${placeOf('back', ['back']).join(' ')}`);
   launch('back', ['back']);
