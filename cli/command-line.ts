@@ -61,7 +61,9 @@ function unknownOptionError(command: Command, { message }: CommanderError): Usag
     .visibleOptions(command)
     .map(({ long = '' }) => long.slice(2));
   const hint = flag.startsWith('--') ? suggestion(flag.slice(2), names, '--') : '';
-  return new UsageError(`unknown option '${flag}'${hint}`);
+  const runsProgram = command.usage().includes(' -- ') && command.args.some((word) => !word.startsWith('-'));
+  const advice = hint || (runsProgram ? '; if it belongs to your command, put -- before that command' : '');
+  return new UsageError(`unknown option '${flag}'${advice}`);
 }
 
 /** Only the message of commander's errors is used. */

@@ -64,6 +64,8 @@ function parseFile(path: string): Replay {
 }
 
 function replayOf(file: Json): Replay {
+  if (isObject(file) && String(file['format']).startsWith('keelson-chaos-test/'))
+    throw new TypeError('this file is from keelson chaos test; use keelson chaos test --replay FILE -- COMMAND');
   if (!isObject(file) || file['format'] !== FORMAT)
     throw new TypeError(`not a replay file of this version: "format" must be "${FORMAT}"`);
   const { directory, program = [], flags, faults } = file;

@@ -156,7 +156,10 @@ export class SuiteInjector {
     if (fault === undefined || !this.#mayHit(attempt, hitsWatch(fault) ? 1 : SUITE_LIMITS.faultsPerTest))
       return undefined;
     pending.delete(fault);
-    return this.#count(attempt, fault);
+    if (this.#request.ignoresSites !== true) return this.#count(attempt, fault);
+    // The code may have changed since the fault was saved.
+    const { caller: _, ...rest } = fault;
+    return this.#count(attempt, { ...rest, site: attempt.site });
   }
 
   #fireChosen(attempt: Attempt): Fault | undefined {

@@ -27,7 +27,8 @@ export function replay(suites: readonly Suite[], given: Case): Work {
       const suspect: Finding = { ...given, cause: 'undecided', message: result.message, log: faulty.log };
       findings = [suspect];
       const cause = faulty.fired.length === 0 ? 'broken' : await causeOf(suite, given);
-      findings = [{ ...suspect, cause, faults: cause === 'broken' ? [] : faults }];
+      const current = faulty.fired.length === faults.length ? faulty.fired : faults;
+      findings = [{ ...suspect, cause, faults: cause === 'broken' ? [] : current }];
       if (cause === 'broken') tried = 0;
       return;
     }

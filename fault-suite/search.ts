@@ -56,10 +56,9 @@ export function search(all: readonly Suite[], options: SearchOptions & { readonl
       const skipped = all.filter((suite) => !suites.includes(suite)).map(({ name }) => name);
       const writes = searches.map((one) => one.writes);
       // A test that has not run may still reach any function.
-      const unknown = searches.filter((one) => !one.isPartial).length < suites.length && {
-        touchesNoWrite: false,
-        functionsWithoutWrite: [],
-      };
+      const isUnfinished = searches.filter((one) => !one.isPartial).length < suites.length;
+      const hasNoSuite = all.length === 0 && change.functions.length > 0;
+      const unknown = (isUnfinished || hasNoSuite) && { touchesNoWrite: false, functionsWithoutWrite: [] };
       return { ...evidenceOf(searches), leftOut: { ...omissionsOf(change, writes, skipped), ...unknown } };
     },
   };
@@ -68,7 +67,8 @@ export function search(all: readonly Suite[], options: SearchOptions & { readonl
 function runWhole(suite: Suite, { signal, progress }: SearchOptions, request?: RunRequest): Promise<Run> {
   signal?.throwIfAborted();
   progress(`${suite.name}: running ${request ? 'with failed writes in the changed functions' : 'without faults'}`);
-  return suite.run({ faults: [], ...request, signal });
+  // A run with faults gives no result unless it ends, so it outlasts the search like an investigation.
+  return suite.run(request ?? { faults: [], signal });
 }
 
 const hasWork = ({ pending }: SuiteSearch): boolean => pending.length > 0;

@@ -26,6 +26,9 @@ export interface SuiteReport {
   readonly data: object;
 }
 
+const OLDER_BUG =
+  'Note:    The bug may be older than the change. To check that, replay it without the change; --skip leaves it out.';
+
 /** Writes the files of one command, and composes what it prints. */
 export class Report {
   readonly #options: ReportOptions;
@@ -56,6 +59,7 @@ export class Report {
       ...evidence.notes.map((note) => `Note:    ${note}`),
       ...problems.flatMap(({ text, output }) => [`Problem: ${text}`, ...output.map(quote)]),
       ...(evidence.leftOut === undefined ? [] : describeOmissions(evidence.leftOut)),
+      ...(evidence.leftOut !== undefined && outcome === 'failed' ? [OLDER_BUG] : []),
     ];
     const junit = this.#write('junit.xml', junitOf(findings, evidence.survivors, { ...verdict, summary, details }));
     const lines = [

@@ -27,7 +27,8 @@ const HINTS: Readonly<Record<FaultKind, string>> = {
     'The write got a 500, and was not applied. Return the error, and make the steps before it repeatable.',
   'lost-response': 'The write was applied, but got a 504. The next reconcile must find its result and finish the work.',
   conflict: 'Another client wrote first. Return the error, and make the steps before it repeatable.',
-  'late-watch': "The cache did not show this write for a moment. Use fixed names and the object's resourceVersion.",
+  'late-watch':
+    'The cache did not show this write for a moment. Do not rely on it to say that an object is absent or current.',
   'broken-watch': 'Events were lost. Watch each kind that you read, and act on its state, not on single events.',
 };
 
@@ -73,11 +74,20 @@ export function summarize({ findings, faults, tests, leftOut }: Evidence, durati
   return [
     ...(failures > 0 ? [counted(failures, 'failure')] : []),
     planned === 0
-      ? `${leftOut?.touchesNoWrite ? 'the change touches no write, so ' : ''}no fault was injected`
+      ? describeIdleSearch(leftOut)
       : `${faults.tried} of ${counted(planned, 'fault')} tried, in ${tests.hit} of ${counted(tests.all, 'test')}`,
     ...(faults.absent > 0 ? [`${faults.absent} more at writes that did not recur`] : []),
     ...(leftOut?.faults ? [`${leftOut.faults} omitted by --since`] : []),
     ...(others > 0 ? [counted(others, 'inconclusive finding')] : []),
     `${Math.round(durationMs / 1000)} s`,
   ].join('; ');
+}
+
+function describeIdleSearch(leftOut: Omissions | undefined): string {
+  if (leftOut === undefined) return 'no fault was injected';
+  // The first run of a change may have injected faults before it was cut short.
+  if (!leftOut.touchesNoWrite) return 'no fault has a result';
+  const reason =
+    leftOut.changedFunctions === 0 ? 'the change touches no write' : 'no test reaches a write of the change';
+  return `${reason}, so no fault was injected`;
 }

@@ -91,6 +91,7 @@ describe('a replay file', () => {
     ['\n', /the file is empty/],
     [text.slice(0, 60), /is not JSON/],
     ['[]', /not a replay file/],
+    ['{"format": "keelson-chaos-test/1"}', /use keelson chaos test --replay/],
     [text.replace('"kill"', '"melt"'), /fault 1: "kind" must be one of kill, /],
     [text.replace('"step": 2', '"step": 3'), /fault 1: "step" must be a whole number from 0 to 2/],
     [text.replace('"replicas"', '"copies"'), /unknown flag "copies"/],

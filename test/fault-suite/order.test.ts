@@ -210,6 +210,22 @@ describe('the search of a change', () => {
       assert.equal(`${outcomeOf(evidence)}: ${findings.join(', ')}`, expected);
     });
 
+  it("finishes its first run after the search's end, and investigates its failure", async () => {
+    for (const [drops, expected] of [
+      [[12], 'failed'],
+      [[], 'incomplete'],
+    ] as const) {
+      const end = new AbortController();
+      const suite = new Model(writes, { drops, afterRun: () => end.abort() });
+      assert.equal(outcomeOf(await searched([suite], { change: changeOf(12), signal: end.signal })), expected);
+    }
+  });
+
+  it('says nothing about its functions if the command ran no suite', async () => {
+    const evidence = await searched([], { change: changeOf(12) });
+    assert.deepEqual([outcomeOf(evidence), evidence.leftOut?.functionsWithoutWrite], ['error', []]);
+  });
+
   it('does not run a suite without a changed file', async () => {
     const suite = new Model(writes);
     const change = { since: 'main', functions: [{ name: 'f', file: 'other.go', firstLine: 1, lastLine: 99 }] };
