@@ -62,7 +62,7 @@ async function assertNotEmpty({ emptyDirectory, connection, timeoutMs }: StatusS
     .send({}, { url: `${connection.endpoints[0]}/version`, timeoutMs })
     .catch(({ code }: NodeJS.ErrnoException) => {
       if (code !== 'ECONNREFUSED') return;
-      const other = 'for another cluster, give --data-dir or --endpoints';
+      const other = 'on a worker node, use a master instead; for another cluster, give --data-dir or --endpoints';
       throw new ExitError(EXIT.failure, `no member is reachable: ${describeEmpty(emptyDirectory)}; ${other}`);
     });
 }

@@ -266,3 +266,16 @@ test('two members are a note, and not a problem', () => {
   assert.deepEqual(findNotes(two, NOW_MS), ['two members survive no failure; add a third']);
   assert.deepEqual([findProblems(two, NOW_MS), findNotes(HEALTHY, NOW_MS)], [[], []]);
 });
+
+test('a leader without its majority is reported as a lost quorum before it steps down', () => {
+  const kindsWith = (change: Partial<MemberStatus>): ProblemKind[] => {
+    const members = HEALTHY.members.map((each) => ({
+      ...each,
+      ...(each.name === 'm1' ? change : { role: 'down' as const }),
+    }));
+    return findProblems({ ...HEALTHY, members }, NOW_MS).map(({ kind }) => kind);
+  };
+  assert.deepEqual(kindsWith({ readError: 'no answer' }), ['no-quorum', 'member-down', 'member-down']);
+  // The leader can read, so only this command cannot reach the others.
+  assert.deepEqual(kindsWith({}), ['member-down', 'member-down']);
+});

@@ -257,7 +257,7 @@ export const restoreRequestOf = ({ root }: MasterPaths): string => join(root, 'r
 /** Runs a command's `work` on a stopped master, with its directory locked. Errors: UsageError; those of `work`. */
 export async function whileStopped<T>(paths: MasterMachine, work: (record: MasterRecord) => Promise<T>): Promise<T> {
   requireRecord(paths);
-  const lock = await lockedDirectory(paths.root, paths.disk);
+  const lock = await lockedDirectory(paths.root, paths.disk, ', as with sudo systemctl stop keelson-server');
   try {
     return await work(requireRecord(paths));
   } finally {

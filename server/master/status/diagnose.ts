@@ -104,6 +104,15 @@ const remedyForSplitOff = (name: string, { leader, generation }: Observation): R
         remedy: `if this is the real cluster, ${generation === undefined ? `stop ${name} and rebuild it` : `stop all masters of the other, and then replace ${name} like a lost one`}; its writes are not carried over (docs/backup/generations.md)`,
       };
 
+/** Reports whether only a minority responds, and none of it can read. Its leader steps down a few seconds later. */
+function hasJustLostQuorum({ leader, members }: Observation): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const running = voters.filter(({ role }) => role !== 'down');
+  return (
+    leader !== null && 2 * running.length <= voters.length && running.every(({ readError }) => readError !== undefined)
+  );
+}
+
 function* diagnoseStore(cluster: Observation): Iterable<Problem> {
   const { leader, alarms, unlistedMaster } = cluster;
   if (unlistedMaster !== undefined)
@@ -116,7 +125,7 @@ function* diagnoseStore(cluster: Observation): Iterable<Problem> {
       }),
     };
   yield* diagnoseConflict(cluster);
-  if (leader === null)
+  if (leader === null || hasJustLostQuorum(cluster))
     yield problemOf(
       'no-quorum',
       'the reachable members have no leader, so they accept no writes',
@@ -148,7 +157,7 @@ function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<P
     yield problemOf('member-down', `${name} is unreachable: ${error}`, remedyForDown(member, cluster));
   else if (leader !== undefined && member.leaderId === null)
     yield problemOf('member-leaderless', `${name} knows no leader`);
-  else if (readError !== undefined)
+  else if (readError !== undefined && !hasJustLostQuorum(cluster))
     yield problemOf('member-lagging', `${name} cannot serve current data: ${readError}`);
   else if (lag > STATUS_LIMITS.lagEntries)
     yield problemOf('member-lagging', `${name} is ${lag} entries behind the leader`);

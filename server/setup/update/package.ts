@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { EXIT, UsageError } from '../../../config/usage-error.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import { onInterrupt } from '../../process/signals.ts';
 import { withLock } from '../apply.ts';
 import { aptInstall } from '../install.ts';
@@ -106,11 +106,12 @@ async function unpack({ path, format }: PackageFile): Promise<string> {
 
 /**
  * Runs this command line with another program, and returns its exit code. Signals go to the child, which needs this
- * process's files until it exits. The child has its own deadlines.
+ * process's files until it exits. The child has its own deadlines. Errors: ExitError if a signal ends it.
  */
 async function runToEnd(program: string): Promise<number> {
   const child = spawn(program, process.argv.slice(2), { stdio: 'inherit' });
   onInterrupt((signal) => child.kill(signal));
   const [code] = await once(child, 'exit');
-  return code ?? EXIT.failure;
+  if (code === null) throw createFailure('the update was interrupted, and may be incomplete; repeat this command');
+  return code;
 }
