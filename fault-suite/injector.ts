@@ -29,6 +29,8 @@ interface Attempt {
 /** A fault that rejected a write. */
 interface Rejection {
   readonly fault: Fault;
+  /** The faults that rejected the attempts which this write repeated. */
+  readonly earlier: readonly Fault[];
   readonly target: string;
   readonly atMs: number;
   retryMs?: number;
@@ -88,12 +90,15 @@ export class SuiteInjector {
     };
   }
 
-  /** Returns the faults whose rejected write was not sent again. A retry during the test's clean-up comes too late. */
+  /**
+   * Returns the faults whose rejected write was not sent again, or was only rejected again.
+   * A retry during the test's clean-up comes too late.
+   */
   dropped(results: readonly TestResult[]): Fault[] {
     const lastMs = new Map(results.map(({ test, endMs }) => [test.name, endMs - SUITE_LIMITS.retryMs]));
-    return this.#rejections.flatMap(({ fault, atMs, retryMs = Number.POSITIVE_INFINITY }) => {
+    return this.#rejections.flatMap(({ fault, earlier, atMs, retryMs = Number.POSITIVE_INFINITY }) => {
       const limitMs = lastMs.get(fault.test) ?? 0;
-      return atMs < limitMs && retryMs > limitMs ? [fault] : [];
+      return atMs < limitMs && retryMs > limitMs ? [...earlier, fault] : [];
     });
   }
 
@@ -122,7 +127,10 @@ export class SuiteInjector {
 
   async #admit(attempt: Attempt): Promise<Admission> {
     const { watches } = this.#dependencies;
-    for (const one of this.#rejections) if (one.target === attempt.target) one.retryMs ??= performance.now();
+    const repeated = this.#rejections.filter(
+      ({ target, retryMs }) => target === attempt.target && retryMs === undefined,
+    );
+    for (const one of repeated) one.retryMs = performance.now();
     // The lag of one test must not fail the next.
     if (attempt.write.sender === 'test' && attempt.write.test !== this.#laggingTest) await watches.lag;
     const fault = this.#fire(attempt, (one) => this.#canBegin(one, attempt)) ?? this.#fireChosen(attempt);
@@ -135,7 +143,8 @@ export class SuiteInjector {
       return SERVE;
     }
     if (this.#request.controlDelayMs !== undefined) return sleep(this.#request.controlDelayMs, SERVE);
-    this.#rejections.push({ fault, target: attempt.target, atMs: performance.now() });
+    const earlier = repeated.flatMap((one) => [...one.earlier, one.fault]);
+    this.#rejections.push({ fault, earlier, target: attempt.target, atMs: performance.now() });
     if (fault.kind === 'conflict') return { type: 'serve', rewritesFirst: true };
     return { type: 'fail', code: 500, realistic: true };
   }

@@ -83,6 +83,17 @@ describe("the faults of a suite's run", () => {
     assert.equal(droppedIfEndsIn(60_000), 0);
   });
 
+  it('count as dropped together if the only retry was rejected too', async () => {
+    const both = [faultAt('failed-write'), faultAt('failed-write')];
+    const { injector, writes } = start({ faults: both });
+    const test = { name: 'a', goTest: 'a', group: 'a' };
+    const results = [{ test, hasPassed: false, message: [], startMs: 0, endMs: performance.now() + 60_000 }];
+    assert.equal(await writes(2), '500 500');
+    assert.deepEqual(injector.dropped(results), both);
+    await writes(1);
+    assert.deepEqual(injector.dropped(results), []);
+  });
+
   it('are only delays in a control run', async () => {
     const { writes, injector } = start({ faults, controlDelayMs: 1 });
     assert.equal(await writes(3), '200 200 200');
