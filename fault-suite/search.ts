@@ -30,13 +30,15 @@ export function search(all: readonly Suite[], options: SearchOptions & { readonl
       await partial.review(first, partial.tests);
       if (isDecided()) return;
     }
-    // Only a run without any fault shows which tests fail by themselves.
-    const isRepeated = !first.isSuccess && first.fired.length > 0;
+    const isSuspect = !first.isSuccess && first.fired.length > 0;
+    // If only tests without a fault have failed, it is enough to repeat those.
+    const isRepeated = isSuspect && (failure !== undefined || first.results.every(({ hasPassed }) => hasPassed));
     const one = new SuiteSearch(suite, isRepeated ? await runWhole(suite, options) : first, options);
     if (isRepeated) one.inherit(searches[index]?.findings ?? [], first);
     searches[index] = one;
     const passed = `${counted(one.tests.length, 'test')} passed${one.baseline.fired.length > 0 ? '' : ' without faults'}`;
     options.progress(`${suite.name}: ${passed}; ${counted(one.pending.length, 'fault')} to try`);
+    if (isSuspect && !isRepeated) await one.repeatBroken();
   }
 
   return {

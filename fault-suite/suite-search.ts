@@ -45,7 +45,7 @@ export class SuiteSearch {
   #turn = 0;
   #isPartial = false;
 
-  /** `baseline` is a run of all tests, which had faults only if it passed. */
+  /** `baseline` is a run of all tests, in which only tests that passed had faults. */
   constructor(suite: Suite, baseline: Run, options: SearchOptions) {
     const { selects, change } = options;
     this.suite = suite;
@@ -85,6 +85,19 @@ export class SuiteSearch {
     for (const result of earlier.results.slice(0, end && earlier.results.indexOf(end)))
       if (!result.hasPassed && names.has(result.test.name))
         this.findings.push({ ...this.#suspectOf(earlier, result), faults: [], cause: 'unconfirmed' });
+  }
+
+  /** Repeats the first tests that failed in the baseline, since another test's fault may have been the cause. */
+  async repeatBroken(): Promise<void> {
+    const { signal } = this.#options;
+    const all = this.baseline.results.map(({ test }) => test);
+    for (const [index, finding] of this.findings.slice(0, SUITE_LIMITS.shownFindings).entries()) {
+      const { test } = finding;
+      const tests = all.filter(({ group }) => group === test.group);
+      this.#progress(`repeating a failed test without faults: ${test.name}`);
+      if (resultOf(await this.suite.run({ tests, faults: [], signal }), test)?.hasPassed)
+        this.findings[index] = { ...finding, cause: 'unconfirmed' };
+    }
   }
 
   get pending(): Fault[] {

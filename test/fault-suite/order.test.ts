@@ -221,6 +221,16 @@ describe('the search of a change', () => {
     }
   });
 
+  it('does not run the whole suite again because a test without faults fails', async () => {
+    const suite = new Model(writes, { fails: (test) => test === 'a' });
+    const evidence = await searched([suite], { change: changeOf(12) });
+    assert.deepEqual([outcomeOf(evidence), evidence.findings.map(({ cause }) => cause)], ['incomplete', ['broken']]);
+    assert.deepEqual(
+      suite.runs.slice(1).filter(({ results }) => results.length > 1),
+      [],
+    );
+  });
+
   it('says nothing about its functions if the command ran no suite', async () => {
     const evidence = await searched([], { change: changeOf(12) });
     assert.deepEqual([outcomeOf(evidence), evidence.leftOut?.functionsWithoutWrite], ['error', []]);
