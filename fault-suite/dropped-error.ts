@@ -9,7 +9,7 @@ import type { Progress, Run, Suite, Test, TestResult } from './suite.ts';
  *
  * `investigate` needs many runs to rule out a flaky test. Here the requests are evidence too, because a correct
  * controller sends a rejected write again. The test must pass if the write is only delayed. With the fault, the write
- * must be dropped again, and the test must fail at the same assertion. If the test waited for its timeout the first
+ * must be dropped again, and the test must fail in the same way. If the test waited for its timeout the first
  * time, it is enough that it is blocked again.
  */
 export async function confirmDropped(suite: Suite, suspect: Finding, first: Run): Promise<Finding | undefined> {
@@ -31,7 +31,9 @@ export async function confirmDropped(suite: Suite, suspect: Finding, first: Run)
   const result = resultIn(run, test);
   if (result?.hasPassed !== false || run.dropped.length === 0 || hasLostRace(result)) return undefined;
   if (isBlocked) return { ...suspect, faults, cause: 'fault' };
-  const isSame = assertionsOf(result.message) === assertionsOf(suspect.message);
+  // A loop over several objects may drop the write of another object this time, for which another assertion waits.
+  const waitedMs = Math.min(durationOf(first, test), durationOf(run, test)) - durationOf(control, test);
+  const isSame = assertionsOf(result.message) === assertionsOf(suspect.message) || waitedMs > SUITE_LIMITS.blockedMs;
   return isSame ? { ...suspect, faults, cause: 'fault', message: result.message, log: run.log } : undefined;
 }
 

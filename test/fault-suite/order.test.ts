@@ -132,6 +132,19 @@ describe('the order of a search', () => {
     assert.deepEqual(suite.runs[3]?.results[0]?.message, [STOPPED]);
   });
 
+  it('confirms it as fast if a slow test then waits in another assertion', async () => {
+    const model = new Model({ a: [11] }, { drops: [11] });
+    const slow = (result: TestResult): TestResult => ({
+      ...result,
+      startMs: result.hasPassed ? result.endMs - 0.8 * TIMEOUT_MS : result.startMs,
+      message: [`c_test.go:${model.runs.length}: no`],
+    });
+    const run: Suite['run'] = (request) =>
+      model.run(request).then((one) => ({ ...one, results: one.results.map(slow) }));
+    const { findings } = await searched([{ name: model.name, mayContain: () => true, run }]);
+    assert.deepEqual([findings.map(({ cause }) => cause), model.runs.length], [['fault'], 4]);
+  });
+
   it('does not blame a write that is dropped harmlessly for a flaky test', async () => {
     const harmless = (model: Model): Suite => ({
       name: model.name,
