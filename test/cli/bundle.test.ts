@@ -33,6 +33,7 @@ before(async () => {
       'server/process/started',
       'server/controllers/main',
       'io/node/collector',
+      'fault-injection/suite-variables',
     ].map((name) => `dist/${name}.js`),
   ])
     await cp(join(ROOT, file), join(folder, file));
