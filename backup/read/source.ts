@@ -1,6 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
-import type { Archive } from '../archive.ts';
+import type { Archive, Timeline } from '../archive.ts';
 import { isLater } from '../chains.ts';
 import { CLOCK_LIMITS } from '../limits.ts';
 
@@ -8,17 +8,18 @@ export interface SourceWatch {
   readonly clock: Clock;
   /** The longest pause between the uploads of a running cluster of the expected kind. */
   readonly quietMs: number;
-  /** The only timeline to watch. */
-  readonly timeline?: number;
+  /** Selects the timelines to watch. The default is all. */
+  readonly includes?: (timeline: Timeline) => boolean;
 }
 
 /**
- * Returns the number of a timeline to which a cluster still writes, if any. It watches for all of `quietMs` even if
- * the newest object seems older than that, because this machine's clock may be ahead. Errors: ArchiveError.
+ * Returns the number of a timeline that a cluster extends or begins during the watch, if any. It watches for all of
+ * `quietMs` even if the newest object seems older than that, because this machine's clock may be ahead.
+ * Errors: ArchiveError.
  */
 export async function findRunningSource(archive: Archive, watch: SourceWatch): Promise<number | undefined> {
-  const { clock, quietMs, timeline } = watch;
-  const watched = (await archive.timelines()).filter(({ number }) => (timeline ?? number) === number);
+  const { clock, quietMs, includes = () => true } = watch;
+  const watched = (await archive.timelines()).filter(includes);
   const heads = await Promise.all(watched.map((each) => archive.head(each)));
   const ageMs = clock.wallMs() - Math.max(...heads.map((head) => head?.timeMs ?? 0));
   if (ageMs > CLOCK_LIMITS.overMs) return undefined;
@@ -33,5 +34,7 @@ export async function findRunningSource(archive: Archive, watch: SourceWatch): P
       if (added.some((segment) => head === undefined || isLater(segment, head))) return each.number;
     }
   }
-  return undefined;
+  // A running cluster leaves its timeline for a new one when it begins a generation.
+  const isNew = ({ number }: Timeline): boolean => !watched.some((each) => each.number === number);
+  return (await archive.timelines()).filter(includes).find(isNew)?.number;
 }

@@ -3,7 +3,7 @@ import { pointText } from '../../backup/format/names.ts';
 import { ARCHIVER_LIMITS, CLOCK_LIMITS } from '../../backup/limits.ts';
 import { listTimeline, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
 import { findTimelines } from '../../backup/read/plan.ts';
-import { findRunningSource } from '../../backup/read/source.ts';
+import { findRunningSource, type SourceWatch } from '../../backup/read/source.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -52,7 +52,8 @@ export async function removeReport(
     throw new UsageError(
       `no timeline but ${number} can be restored; to discard the whole backup, delete it in its store`,
     );
-  const watch = { clock: host.clock, quietMs: ARCHIVER_LIMITS.heartbeatMs + CLOCK_LIMITS.uploadMs, timeline: number };
+  const quietMs = ARCHIVER_LIMITS.heartbeatMs + CLOCK_LIMITS.uploadMs;
+  const watch: SourceWatch = { clock: host.clock, quietMs, includes: (timeline) => timeline.number === number };
   if ((await whileWaiting('Watching the timeline', findRunningSource(archive, watch), host)) !== undefined)
     throw new UsageError(`a running cluster writes to timeline ${number}: stop it, or give it another --backup-url`);
   const objects = await whileWaiting('Listing the timeline', listTimeline(archive, number), host);

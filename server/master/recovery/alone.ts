@@ -1,5 +1,6 @@
 /** Checks that a cluster is lost before one master replaces it. Two that both continue would diverge. */
 
+import type { Timeline } from '../../../backup/archive.ts';
 import { CLOCK_LIMITS } from '../../../backup/limits.ts';
 import { findRunningSource } from '../../../backup/read/source.ts';
 import { type Checked, NO, unknown, yes } from '../../../base/checked.ts';
@@ -46,9 +47,9 @@ export async function assertAlone(master: StoppedMaster, check: AloneCheck): Pro
     );
   if (check.isForced) return notChecked('--force is set');
   (await findWrites(master, check)).match({
-    yes: (timelines) => {
+    yes: (timeline) => {
       throw refuse(
-        `the cluster is still running: it writes to timeline ${timelines.join(' and ')} of the archive, so ${record.name} is only cut off from it`,
+        `the cluster is still running: it writes to timeline ${timeline} of the archive, so ${record.name} is only cut off from it`,
         'Repair the network, and start this master',
       );
     },
@@ -57,22 +58,19 @@ export async function assertAlone(master: StoppedMaster, check: AloneCheck): Pro
   });
 }
 
-/** Returns the timelines to which the master's cluster still writes. Errors: ExitError; those of the store. */
-async function findWrites({ machine }: StoppedMaster, check: AloneCheck): Promise<Checked<readonly number[]>> {
+/** Returns a timeline to which the master's cluster still writes. Errors: ExitError; those of the store. */
+async function findWrites({ machine }: StoppedMaster, check: AloneCheck): Promise<Checked<number>> {
   const values = readIntactCopy(machine)?.settings?.values ?? {};
   if (textIn(values, 'backup-url') === '') return unknown('this master knows no archive');
   const cluster = await check.cluster();
   const what = `the archive ${nameArchive(values)}`;
-  const watched = checkIfResponding(values, machine, async (archive): Promise<Checked<readonly number[]>> => {
+  const watched = checkIfResponding(values, machine, async (archive): Promise<Checked<number>> => {
     // A trial restore has another cluster ID, and must not block the recovery of its original.
-    const own = (await archive.timelines()).filter((timeline) => timeline.cluster === cluster);
-    if (own.length === 0) return unknown(`${what} has no timeline of this cluster, and may not be mounted`);
-    const watch = { clock: machine.clock, quietMs: QUIET_MS };
-    const found = await Promise.all(
-      own.map(({ number }) => findRunningSource(archive, { ...watch, timeline: number })),
-    );
-    const running = found.flatMap((number) => number ?? []);
-    return running.length > 0 ? yes(running) : NO;
+    const includes = (timeline: Timeline): boolean => timeline.cluster === cluster;
+    if (!(await archive.timelines()).some(includes))
+      return unknown(`${what} has no timeline of this cluster, and may not be mounted`);
+    const running = await findRunningSource(archive, { clock: machine.clock, quietMs: QUIET_MS, includes });
+    return running === undefined ? NO : yes(running);
   });
   return whileWaiting('Checking that the other masters have stopped', watched, machine).catch((error: unknown) => {
     throw createFailure(
