@@ -15,7 +15,7 @@ export const RECOVERY_MUTATIONS: readonly Mutation[] = [
     story: 'a master is recovered although its cluster still writes to the archive',
     procedures: ['recover-minority'],
     file: 'server/master/recovery/alone.js',
-    find: 'own.length === 0',
+    find: '!(await archive.timelines()).some(includes)',
     replace: 'true',
   }),
   plant('commands-reach-minority', {
