@@ -34,6 +34,8 @@ const SETTLE_MS = 20_000;
 const AUDIT_MS = 70_000;
 
 export async function checkHealthy(life: Life, informers: readonly Informer[]): Promise<void> {
+  const pendingMs = life.enforceByMs - life.lab.clock.nowMs();
+  if (pendingMs > 0) await sleep(life.lab.clock, pendingMs);
   const boxes = [...life.wanted];
   await checkRejected(life, life.promises.withdrawn, boxes);
   for (const { name, isActive } of boxes) if (!isActive) life.lab.fail(`the status is clean, but ${name} is down`);

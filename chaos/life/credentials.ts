@@ -4,6 +4,9 @@ import { adminAccess } from '../../server/master/state/admin-api.ts';
 import type { Box, CommandLine } from './lab.ts';
 import type { Credential, Life } from './life.ts';
 
+/** The bound of docs/security/revoking.md. */
+const ENFORCE_MS = 5000;
+
 /** Returns the certificate of a new administrator, unless the command fails. */
 export async function issue(life: Life): Promise<Credential | undefined> {
   const user = `user-${life.nextNumber()}`;
@@ -49,6 +52,7 @@ async function revoke(
   const { output, message } = await run(line, { on });
   if (/^revoked /m.test(output)) withdraw(life, credential);
   if (output.includes('All masters enforce')) life.enforced = [...life.enforced, credential];
+  else life.enforceByMs = life.lab.clock.nowMs() + ENFORCE_MS;
   if (message.includes('space exceeded')) life.lab.fail(`a full store prevents a revocation: ${message}`);
   return message;
 }

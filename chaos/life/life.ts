@@ -55,6 +55,8 @@ export class Life {
   replicated = 0;
   /** Credentials that all masters have confirmed to reject. */
   enforced: readonly Credential[] = [];
+  /** The time by which masters must enforce the revocations that they have not confirmed. */
+  enforceByMs = 0;
   /** The acknowledged writes that no plan has declared lost. */
   writes: { readonly name: string; readonly revision: number }[] = [];
   /** Puts back each box's directory from when the masters were last healthy. */
