@@ -9,6 +9,7 @@ import { describeGeneration, type Generation, merge, supersedes, threatens } fro
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { GENERATION, NOTICES, postNotice, readNotices } from '../state/generation/records.ts';
 import { NO_TIMELINE } from './archived.ts';
+import { FreshNotices } from './fresh-notices.ts';
 import type { Peer } from './scout.ts';
 import { fenceSelf, formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize } from './start.ts';
 
@@ -34,6 +35,8 @@ interface Threat {
   readonly generation: Generation;
   /** When it began, by this master's monotonic clock, if that is known. */
   readonly beganMs: number | undefined;
+  /** The latest time at which it can have begun, according to notices that may be old. */
+  readonly beganByMs: number;
 }
 
 /** Announces a running master's generation, reports other ones, and ends the master if its cluster was replaced. */
@@ -45,6 +48,7 @@ export class GenerationGuard {
   readonly #host: GenerationHost;
   readonly #member: GuardedMember;
   readonly #threats = new Map<string, Threat>();
+  readonly #freshNotices: FreshNotices;
   #isFenced = false;
   #end: (error: ExitError) => void = () => undefined;
   #period: OwnPeriod | undefined;
@@ -60,6 +64,7 @@ export class GenerationGuard {
   constructor(host: GenerationHost, member: GuardedMember, survey: Survey) {
     this.#host = host;
     this.#member = member;
+    this.#freshNotices = new FreshNotices(member.kv, host.clock);
     this.#ledMs = host.clock.nowMs();
     this.#period = survey.isClusterRunning ? { sinceMs: this.#ledMs, isJoined: true } : undefined;
     this.#peers = survey.peers;
@@ -129,19 +134,27 @@ export class GenerationGuard {
     this.#trackQuorum();
     await synchronize(this.#host, kv, { mayWrite: false });
     this.conflicts = new Set(notices.map(({ generation }) => generation.id)).size;
-    for (const { generation, ageMs } of notices) this.#note(generation, ageMs);
+    for (const { generation, ageMs } of notices) this.#note(generation, { minAgeMs: ageMs });
     const hadThreats = this.#threats.size > 0;
     await this.#decide();
-    if (this.#hasLeader) await synchronize(this.#host, kv, { mayWrite: true });
+    if (!this.#hasLeader) return hadThreats && AGAIN;
+    await synchronize(this.#host, kv, { mayWrite: true });
+    if (!this.#isFenced && [...this.#threats.values()].some(({ beganMs }) => beganMs === undefined))
+      for (const { generation, ageMs } of await this.#freshNotices.read()) this.#note(generation, { ageMs });
     return hadThreats && AGAIN;
   }
 
-  #note(generation: Generation, ageMs: number | undefined): void {
+  #note(
+    generation: Generation,
+    { ageMs, minAgeMs = 0 }: Partial<Record<'ageMs' | 'minAgeMs', number | undefined>> = {},
+  ): void {
     if (!threatens(generation, generationOf(this.#host))) return;
     const known = this.#threats.get(generation.id);
     if (known === undefined && this.#threats.size >= GENERATION_LIMITS.ids) return;
-    const beganMs = known?.beganMs ?? (ageMs === undefined ? undefined : this.#host.clock.nowMs() - ageMs);
-    this.#threats.set(generation.id, { generation, beganMs });
+    const nowMs = this.#host.clock.nowMs();
+    const beganMs = known?.beganMs ?? (ageMs === undefined ? undefined : nowMs - ageMs);
+    const beganByMs = Math.min(known?.beganByMs ?? nowMs, nowMs - minAgeMs);
+    this.#threats.set(generation.id, { generation, beganMs, beganByMs });
   }
 
   async #decide(): Promise<void> {
@@ -151,7 +164,7 @@ export class GenerationGuard {
     for (const [id, { generation }] of this.#threats) if (!threatens(generation, known)) this.#threats.delete(id);
     const withVerdict = (verdict: Succession): readonly Generation[] =>
       [...this.#threats.values()]
-        .filter(({ beganMs }) => this.#judge(beganMs) === verdict)
+        .filter((threat) => this.#judge(threat) === verdict)
         .map(({ generation }) => generation);
     const successors = withVerdict('stop');
     const claimants = this.#hasLeader ? withVerdict('continue') : [];
@@ -167,11 +180,13 @@ export class GenerationGuard {
     await keep(host, { generation: merge(known, { ...known, outlived: claimants.map(({ id }) => id) }) });
   }
 
-  #judge(beganMs: number | undefined): Succession {
+  #judge(threat: Threat): Succession {
     const own = this.#period;
     const nowMs = this.#host.clock.nowMs();
     const sinceMs = own && Math.min(own.sinceMs, nowMs - (this.#member.quorum()?.ageMs ?? 0));
     const period = sinceMs === undefined ? undefined : { sinceMs, lastMs: this.#ledMs };
+    // An old notice can show that the successor is older than the period, but not that it is younger.
+    const beganMs = threat.beganMs ?? (threat.beganByMs < (sinceMs ?? 0) ? threat.beganByMs : undefined);
     const verdict = judgeSuccessor(beganMs, period, { nowMs, probationMs: GENERATION_LIMITS.probationMs });
     // This master has joined a running cluster, and may not know since when that has had its quorum: peers of release
     // 0.6.0 do not report it. It leaves the decision to them.
@@ -193,7 +208,7 @@ export class GenerationGuard {
       const peer = await scout.ask(url);
       if (peer === undefined) return [];
       const { generation, hasQuorum } = peer;
-      this.#note(generation, undefined);
+      this.#note(generation);
       if (generation.id !== own.id && hasQuorum && this.#hasLeader)
         await Promise.allSettled([
           scout.notify(url, { generation: own, url: clientUrl, ageMs: ageMs() }),
@@ -214,7 +229,7 @@ export class GenerationGuard {
     if (clock.nowMs() - dueMs > GENERATION_LIMITS.readArchiveMs) this.#archivedIds = undefined;
     const own = generationOf(this.#host);
     const later = [...(archived?.values() ?? [])].flat().filter((other) => supersedes(other, own));
-    for (const other of later) this.#note(other, this.#estimateAgeMs(other));
+    for (const other of later) this.#note(other, { ageMs: this.#estimateAgeMs(other) });
     this.#archivedIds = archived && later.map(({ id }) => id);
     const isListed = archived?.get(timeline)?.some(({ id, number }) => id === own.id && number >= own.number);
     if (isListed === false && timeline !== NO_TIMELINE && own.number > 1) await scout.archive(own, timeline);

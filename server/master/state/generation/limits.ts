@@ -18,6 +18,8 @@ export const GENERATION_LIMITS = {
   ...SUCCESSION_LIMITS,
   /** How long a conflict is reported after it was last seen. */
   noticeSeconds: 25,
+  /** How long ago a notice may have been posted if its age is to show that the old cluster ran before its successor. */
+  freshMs: 3_000,
   /** Maximum number of IDs in each list of a generation, and of successors that a master tracks. The oldest go. */
   ids: 64,
   /** Maximum number of former addresses. */

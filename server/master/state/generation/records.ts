@@ -1,7 +1,7 @@
 import { utf8Text } from '../../../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
-import { commit, fetchRecords, parseJson, StoreRecord, unchangedSince } from '../store.ts';
+import { commit, fetchRecords, parseJson, type ReadOptions, StoreRecord, unchangedSince } from '../store.ts';
 import { FIRST, type Generation, isGeneration } from './generation.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 
@@ -25,7 +25,7 @@ export interface Notice {
   readonly url?: string | undefined;
   /** Its timeline, if it is known from the archive. */
   readonly timeline?: number | undefined;
-  /** Its age by its own clock. Set only by that generation itself. */
+  /** Its age by its own clock when it posted the notice. Set only by that generation itself. */
   readonly ageMs?: number | undefined;
 }
 
@@ -48,9 +48,9 @@ export async function writeGeneration(kv: KvClient, generation: Generation, seen
   await commit(kv, writes, { ...CALL, when: [unchangedSince(GENERATION.key, seen.modRevision)] });
 }
 
-/** Returns the current notices. Needs no quorum. Errors: StoreError. */
-export async function readNotices(kv: KvClient, call = CALL): Promise<readonly Notice[]> {
-  const notices = NOTICES.allIn(await fetchRecords(kv, [NOTICES], { ...call, serializable: true }));
+/** Returns the current notices. Needs no quorum, unless `serializable` is false. Errors: StoreError. */
+export async function readNotices(kv: KvClient, call: ReadOptions = CALL): Promise<readonly Notice[]> {
+  const notices = NOTICES.allIn(await fetchRecords(kv, [NOTICES], { serializable: true, ...call }));
   return [...notices.values()].filter(({ generation }) => isGeneration(generation)).slice(0, GENERATION_LIMITS.ids);
 }
 
