@@ -104,6 +104,7 @@ test('a trial restore stops nothing, both sides report it, and a balancer stays 
       problems.some(({ kind, problem }) => kind === 'two-generations' && expected.test(problem)),
     );
   }
+  await source.server?.waitFor(/generation 3 .* which was running and continues/, WAIT.timeoutMs);
   const flags = ['--listen=127.0.0.1:0', `--servers=${source.url},${copy.url}`];
   const balancer = network.outside.start(process.execPath, [KEELSON, 'balance', ...flags]);
   await balancer.waitFor(/belongs to generation 3, and another server to generation 2/, WAIT.timeoutMs);

@@ -14,17 +14,11 @@ import { commit } from '../../server/master/state/store.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 
 const SUCCESSOR = beginGeneration([FIRST], { nowMs: 1, random: new Prng(1), formerUrls: [] });
-/** When the successor posts its first notice, after the old cluster has gained its quorum. */
-const POSTED_MS = 7_000;
 
-/**
- * Returns what a master decides that starts, and receives the successor's first notice, `delayMs` after it was posted.
- * The successor begins `beganMs` after the old cluster has gained its quorum.
- */
-async function decide(beganMs: number, delayMs: number): Promise<string> {
+/** Returns an old cluster that has had its quorum since time 0, and whose successor begins at `beganMs`. */
+function createOldCluster(beganMs: number) {
   const clock = new SimClock();
   const kv = Object.assign(new MemoryKv(), { memberList: async () => ({ members: [] }) });
-  const post = () => commit(kv, [NOTICES.put({ generation: SUCCESSOR, ageMs: clock.nowMs() - beganMs }, 'itself')]);
   const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
   let record = { others: [], clientUrl: '' } as unknown as MasterRecord;
   const host: GenerationHost = {
@@ -37,28 +31,54 @@ async function decide(beganMs: number, delayMs: number): Promise<string> {
       record = { ...record, ...change };
     },
   };
-  await clock.run(POSTED_MS);
-  await post();
-  await clock.run(delayMs);
-
-  const quorum = () => ({ ageMs: clock.nowMs(), leaderlessMs: 0 });
-  const survey = { isClusterRunning: false, isArchiveRead: false, peers: [], known: [] };
-  const guard = new GenerationGuard(host, { kv, quorum, hasLeader: () => true, timeline: () => 0 }, survey);
-  let verdict = 'wait';
-  void guard.superseded.then(() => {
-    verdict = 'stop';
-  });
   const reconcilers = new Reconcilers({ clock, kv, logger });
-  await reconcilers.start(...guard.reconcilers);
-  await clock.run(GENERATION_LIMITS.visitMs);
-  await post();
-  await clock.run(GENERATION_LIMITS.visitMs);
-  await reconcilers.stop();
-  return generationOf(host).outlived.includes(SUCCESSOR.id) ? 'continue' : verdict;
+  let isStopped = false;
+  return {
+    clock,
+    postNotice: () => commit(kv, [NOTICES.put({ generation: SUCCESSOR, ageMs: clock.nowMs() - beganMs }, 'itself')]),
+    async startMaster(): Promise<void> {
+      const quorum = () => ({ ageMs: clock.nowMs(), leaderlessMs: 0 });
+      const survey = { isClusterRunning: false, isArchiveRead: false, peers: [], known: [] };
+      const guard = new GenerationGuard(host, { kv, quorum, hasLeader: () => true, timeline: () => 0 }, survey);
+      void guard.superseded.then(() => {
+        isStopped = true;
+      });
+      await reconcilers.start(...guard.reconcilers);
+    },
+    /** Stops the master, and returns what it has decided. */
+    stopMaster(): string {
+      reconcilers.stop();
+      if (generationOf(host).outlived.includes(SUCCESSOR.id)) return 'continue';
+      return isStopped ? 'stop' : 'wait';
+    },
+  };
 }
 
 test("a master's verdict on a successor does not depend on how late it receives a notice", async () => {
   for (const beganMs of [-20_000, -6_000, -2_000, 2_000, 6_000])
-    for (const delayMs of [0, 1_000, 6_000, 24_000])
-      assert.equal(await decide(beganMs, delayMs), beganMs < 0 ? 'stop' : 'continue', `${beganMs}, ${delayMs} late`);
+    for (const delayMs of [0, 1_000, 6_000, 24_000]) {
+      const { clock, postNotice, startMaster, stopMaster } = createOldCluster(beganMs);
+      await clock.run(7_000);
+      await postNotice();
+      await clock.run(delayMs);
+      await startMaster();
+      await clock.run(GENERATION_LIMITS.visitMs);
+      await postNotice();
+      await clock.run(GENERATION_LIMITS.visitMs);
+      assert.equal(stopMaster(), beganMs < 0 ? 'stop' : 'continue', `${beganMs}, ${delayMs} late`);
+    }
+});
+
+// The first notice makes `keelson status` report the conflict, and a restart after that must not stop the cluster.
+test('a running master records its verdict as soon as the first notice arrives', async () => {
+  const { probationMs } = GENERATION_LIMITS;
+  for (const beganMs of [-20_000, -2_000, 7_000, 60_000, probationMs - 2_000])
+    for (let ageMs = 500; ageMs < 7_000; ageMs += 1_000) {
+      const { clock, postNotice, startMaster, stopMaster } = createOldCluster(beganMs);
+      await startMaster();
+      await clock.run(Math.max(beganMs, 0) + ageMs);
+      await postNotice();
+      await clock.run(1);
+      assert.equal(stopMaster(), beganMs < 0 ? 'stop' : 'continue', `${beganMs}, at the age of ${ageMs}`);
+    }
 });

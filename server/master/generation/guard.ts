@@ -9,7 +9,7 @@ import { describeGeneration, type Generation, merge, supersedes, threatens } fro
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { GENERATION, NOTICES, postNotice, readNotices } from '../state/generation/records.ts';
 import { NO_TIMELINE } from './archived.ts';
-import { FreshNotices } from './fresh-notices.ts';
+import { type Age, NewNotices } from './new-notices.ts';
 import type { Peer } from './scout.ts';
 import { fenceSelf, formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize } from './start.ts';
 
@@ -35,7 +35,8 @@ interface Threat {
   readonly generation: Generation;
   /** When it began, by this master's monotonic clock, if that is known. */
   readonly beganMs: number | undefined;
-  /** The latest time at which it can have begun, according to notices that may be old. */
+  /** The earliest and the latest time at which it can have begun, according to notices that may be old. */
+  readonly beganAfterMs: number;
   readonly beganByMs: number;
 }
 
@@ -48,7 +49,7 @@ export class GenerationGuard {
   readonly #host: GenerationHost;
   readonly #member: GuardedMember;
   readonly #threats = new Map<string, Threat>();
-  readonly #freshNotices: FreshNotices;
+  readonly #newNotices: NewNotices;
   #isFenced = false;
   #end: (error: ExitError) => void = () => undefined;
   #period: OwnPeriod | undefined;
@@ -64,7 +65,7 @@ export class GenerationGuard {
   constructor(host: GenerationHost, member: GuardedMember, survey: Survey) {
     this.#host = host;
     this.#member = member;
-    this.#freshNotices = new FreshNotices(member.kv, host.clock);
+    this.#newNotices = new NewNotices(member.kv, host.clock);
     this.#ledMs = host.clock.nowMs();
     this.#period = survey.isClusterRunning ? { sinceMs: this.#ledMs, isJoined: true } : undefined;
     this.#peers = survey.peers;
@@ -91,7 +92,14 @@ export class GenerationGuard {
         name: 'generation',
         inputs: {
           records: [GENERATION, NOTICES],
-          local: () => [this.#hasLeader, this.#threats.size, this.#peers, generationOf(this.#host)],
+          local: () => [
+            this.#hasLeader,
+            this.#threats.size,
+            this.#peers,
+            generationOf(this.#host),
+            // A recent read lets the master judge a successor by its first notice.
+            this.#isOnProbation() && Math.floor(this.#host.clock.nowMs() / visitMs),
+          ],
         },
         reconcile: unlessFenced(() => this.#follow()),
       },
@@ -127,7 +135,22 @@ export class GenerationGuard {
     }
   }
 
-  /** Reads only the member's memory, unless something has changed. The verdict on a threat depends on the time. */
+  /** Returns the start of the cluster's period, also by what the member knows. */
+  #sinceMs(): number | undefined {
+    const own = this.#period;
+    return own && Math.min(own.sinceMs, this.#host.clock.nowMs() - (this.#member.quorum()?.ageMs ?? 0));
+  }
+
+  /** Reports whether the cluster has a quorum, but would still stop for a successor that is older than that. */
+  #isOnProbation(): boolean {
+    const sinceMs = this.#sinceMs();
+    return sinceMs !== undefined && this.#host.clock.nowMs() - sinceMs < GENERATION_LIMITS.probationMs;
+  }
+
+  /**
+   * Judges the successors of which the store has a notice. After the probation, it reads only the member's memory,
+   * unless something has changed. The verdict on a threat depends on the time.
+   */
   async #follow(): Promise<unknown> {
     const { kv } = this.#member;
     const notices = await readNotices(kv);
@@ -138,23 +161,24 @@ export class GenerationGuard {
     const hadThreats = this.#threats.size > 0;
     await this.#decide();
     if (!this.#hasLeader) return hadThreats && AGAIN;
+    if (!this.#isFenced && this.#isOnProbation()) {
+      const posted = await this.#newNotices.read();
+      for (const [generation, age] of posted) this.#note(generation, age);
+      if (posted.length > 0) await this.#decide();
+    }
     await synchronize(this.#host, kv, { mayWrite: true });
-    if (!this.#isFenced && [...this.#threats.values()].some(({ beganMs }) => beganMs === undefined))
-      for (const { generation, ageMs } of await this.#freshNotices.read()) this.#note(generation, { ageMs });
     return hadThreats && AGAIN;
   }
 
-  #note(
-    generation: Generation,
-    { ageMs, minAgeMs = 0 }: Partial<Record<'ageMs' | 'minAgeMs', number | undefined>> = {},
-  ): void {
+  #note(generation: Generation, { ageMs, minAgeMs = 0, maxAgeMs = Number.POSITIVE_INFINITY }: Age = {}): void {
     if (!threatens(generation, generationOf(this.#host))) return;
     const known = this.#threats.get(generation.id);
     if (known === undefined && this.#threats.size >= GENERATION_LIMITS.ids) return;
     const nowMs = this.#host.clock.nowMs();
     const beganMs = known?.beganMs ?? (ageMs === undefined ? undefined : nowMs - ageMs);
     const beganByMs = Math.min(known?.beganByMs ?? nowMs, nowMs - minAgeMs);
-    this.#threats.set(generation.id, { generation, beganMs, beganByMs });
+    const beganAfterMs = Math.max(known?.beganAfterMs ?? Number.NEGATIVE_INFINITY, nowMs - maxAgeMs);
+    this.#threats.set(generation.id, { generation, beganMs, beganAfterMs, beganByMs });
   }
 
   async #decide(): Promise<void> {
@@ -181,16 +205,16 @@ export class GenerationGuard {
   }
 
   #judge(threat: Threat): Succession {
-    const own = this.#period;
     const nowMs = this.#host.clock.nowMs();
-    const sinceMs = own && Math.min(own.sinceMs, nowMs - (this.#member.quorum()?.ageMs ?? 0));
+    const sinceMs = this.#sinceMs();
     const period = sinceMs === undefined ? undefined : { sinceMs, lastMs: this.#ledMs };
-    // An old notice can show that the successor is older than the period, but not that it is younger.
-    const beganMs = threat.beganMs ?? (threat.beganByMs < (sinceMs ?? 0) ? threat.beganByMs : undefined);
+    // Bounds are as good as a date if both are on the same side of the period's start.
+    const isBounded = sinceMs !== undefined && (threat.beganByMs < sinceMs || threat.beganAfterMs >= sinceMs);
+    const beganMs = threat.beganMs ?? (isBounded ? threat.beganByMs : undefined);
     const verdict = judgeSuccessor(beganMs, period, { nowMs, probationMs: GENERATION_LIMITS.probationMs });
     // This master has joined a running cluster, and may not know since when that has had its quorum: peers of release
     // 0.6.0 do not report it. It leaves the decision to them.
-    return verdict === 'stop' && own?.isJoined === true ? 'wait' : verdict;
+    return verdict === 'stop' && this.#period?.isJoined === true ? 'wait' : verdict;
   }
 
   /**
