@@ -56,7 +56,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       errorsAsStatus(server),
       authentication(server),
       auditedRequests(server),
-      ...(server.isStarting === undefined ? [] : [retryWhileStarting(server.isStarting)]),
+      retryWhileStarting,
       impersonation(server),
       ...(server.interceptor === undefined ? [] : [server.interceptor]),
       chargedRequests(server),

@@ -27,6 +27,8 @@ export class Exchange {
   readonly query: URLSearchParams;
   readonly info: RequestInfo;
   readonly route: Route;
+  /** Whether the server was still starting when it resolved the route. */
+  readonly isEarly: boolean;
   /** Watches, streams of readiness and connections to containers are exempt from timeouts and in-flight limits. */
   readonly isLongRunning: boolean;
   readonly warnings = new Warnings();
@@ -50,7 +52,7 @@ export class Exchange {
   #user: UserInfo | undefined;
   #signal: CancelSignal | undefined;
 
-  constructor(request: ApiRequest, server: Routes & { readonly random: Random }) {
+  constructor(request: ApiRequest, server: Routes & { readonly random: Random; readonly isStarting?: () => boolean }) {
     const given = request.headers['audit-id'];
     this.request = request;
     this.auditId = typeof given === 'string' && /^[\x20-\x7e]{1,256}$/.test(given) ? given : server.random.uuid();
@@ -58,6 +60,7 @@ export class Exchange {
     this.info = info;
     this.query = query;
     this.route = route;
+    this.isEarly = server.isStarting?.() === true;
     this.isLongRunning = isLongRunning(route, info, request);
   }
 

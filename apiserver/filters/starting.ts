@@ -7,10 +7,8 @@ import { FILTER_LIMITS } from './limits.ts';
  * definitions: a denial, a review of access, or that a path does not exist. Everything else is served, so that an
  * administrator can repair what holds up the start. Source: apiserver util/notfoundhandler.
  */
-export const retryWhileStarting =
-  (isStarting: () => boolean): Filter =>
-  (exchange, next) =>
-    isStarting() ? withholdProvisional(exchange, next) : next(exchange);
+export const retryWhileStarting: Filter = (exchange, next) =>
+  exchange.isEarly ? withholdProvisional(exchange, next) : next(exchange);
 
 const withholdProvisional: Filter = async (exchange, next) => {
   const { route, info } = exchange;

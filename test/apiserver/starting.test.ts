@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Authenticator } from '../../apiserver/authn/authenticator.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
 import type { RangeRequest, RangeResponse } from '../../proto/gen/etcd.ts';
 import { soon } from '../kit/wait.ts';
+import { startApi, TOKENS } from './kit/api.ts';
 import { MemoryKv } from './kit/memory-kv.ts';
 import { startWholeServer } from './kit/server.ts';
 
@@ -46,4 +48,18 @@ test('a starting server asks for a retry instead of an answer that it may take b
   kv.hasLeader = true;
   await soon('the server is ready', async () => assert.equal((await server.send('GET', '/readyz')).code, 200));
   await expect(4);
+});
+
+test('a route that was missing during the start is no 404, even if the authentication outlasts the start', async (t) => {
+  let isStarting = true;
+  const authenticator: Authenticator = {
+    name: 'slow',
+    async authenticate() {
+      isStarting = false;
+      return { type: 'user', user: TOKENS['admin'] ?? assert.fail(), audiences: [] };
+    },
+  };
+  const api = await startApi(new MemoryKv(), { chain: { authenticator, isStarting: () => isStarting } });
+  t.after(() => api.close());
+  for (const status of [503, 404]) assert.equal((await api.call('GET', '/apis/acme.io/v1/berths')).status, status);
 });

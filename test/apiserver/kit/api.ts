@@ -12,7 +12,7 @@ import { Discovery } from '../../../apiserver/discovery/discovery.ts';
 import { HealthIndicators } from '../../../apiserver/endpoints/health-indicators.ts';
 import { InFlight, inFlightLimit } from '../../../apiserver/filters/in-flight.ts';
 import { RequestMetrics } from '../../../apiserver/filters/metrics.ts';
-import { handlerChain } from '../../../apiserver/handler-chain.ts';
+import { type ChainParts, handlerChain } from '../../../apiserver/handler-chain.ts';
 import { FormCache } from '../../../apiserver/handlers/form-cache.ts';
 import { serveApi } from '../../../apiserver/http/serve.ts';
 import { clusterObjects } from '../../../apiserver/lookup.ts';
@@ -170,6 +170,8 @@ export async function startApi(
     readonly inFlight?: InFlight;
     readonly admission?: Admission;
     readonly transformerOf?: TransformerOf;
+    /** Replaces parts of the handler chain. */
+    readonly chain?: Partial<ChainParts>;
   } = {},
 ): Promise<TestApi> {
   const { catalog, caches, registry } = makeRegistry(kv, options.admission, options.transformerOf, options.cacheLimits);
@@ -214,6 +216,7 @@ export async function startApi(
     openApi: new OpenApi(catalog, { title: 'test', version: '1' }, clock),
     tokenIssuer: { issuer: '', jwksUri: undefined, keys: [] },
     logger: quiet,
+    ...options.chain,
   });
   const server = await serveApi({
     clock: nodeClock,
