@@ -46,9 +46,9 @@ export class Deployment {
     return terms.sort((a, b) => a.untilMs - b.untilMs);
   }
 
-  /** Returns the ends of the logs of the observer and the newest replicas. */
+  /** Returns the ends of the logs of the newest replicas and the observer. */
   logs(): string {
-    return [this.#observer, ...this.#replicas.slice(-REPLICAS)]
+    return [...this.#replicas.slice(-REPLICAS), this.#observer]
       .map((each) => each.errors().slice(-1500))
       .join('\n---\n');
   }

@@ -12,6 +12,8 @@ import { type Client, Subject } from './subject.ts';
 export class Libraries {
   readonly #cluster: Cluster;
   readonly #subjects: Subject[] = [];
+  /** The last check. After a failure, later ones repeat its error instead of waiting for the same client again. */
+  #checked: Promise<unknown> = Promise.resolve();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -80,7 +82,8 @@ export class Libraries {
   }
 
   async #untilCurrent(master: Machine): Promise<void> {
-    await Promise.all(this.#subjects.map((each) => each.untilCurrent(master)));
+    this.#checked = this.#checked.then(() => Promise.all(this.#subjects.map((each) => each.untilCurrent(master))));
+    await this.#checked;
   }
 
   #assertOneLeaderAtATime(): void {
