@@ -27,6 +27,9 @@ export const HANDLER_LIMITS = {
   minWatchSeconds: 1_800,
   /** A watcher that is behind by at most this many events receives them at once and is up to date. */
   liveBacklogEvents: 64,
+  /** How long and how often a resumed watch asks a store that is unavailable. Then it gets 410. */
+  resumeTimeoutMs: 5_000,
+  resumeRetryMs: 250,
   /** Larger batches of events are not written at once, but in the time slices of each watcher. */
   maxBurstBytes: 512 * 1024,
   bookmarkIntervalMs: 60_000,

@@ -6,7 +6,7 @@ import { HANDLER_LIMITS } from './limits.ts';
 /**
  * Rejects a revision that another generation of the cluster has issued, and that is therefore not worth waiting for. A
  * server that only lags never rejects one, because it first catches up with the store.
- * Errors: ApiError 410; 429 if the store cannot be asked, after which a client keeps its revision.
+ * Errors: ApiError 410; 429 if the store cannot be asked.
  */
 export async function rejectOtherGeneration(cache: ResourceCache, revision: number): Promise<void> {
   if (!isFarAhead(cache, revision)) return;

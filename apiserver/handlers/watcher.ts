@@ -1,12 +1,11 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
-import { messageOf } from '../../base/error-message.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { sleep, untilAborted } from '../../io/timers.ts';
-import type { CachedObject, CacheEvent, ResourceCache } from '../cache/types.ts';
+import type { CachedObject, CacheEvent, PastEvents, ResourceCache } from '../cache/types.ts';
 import { wholeBatches } from '../cache/whole-objects.ts';
-import { ApiError, expired, internalError } from '../errors.ts';
+import { expired } from '../errors.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
 import type { Chosen } from './chosen.ts';
 import { coalesce } from './encode.ts';
@@ -16,6 +15,7 @@ import type { WatchStart } from './list-options.ts';
 import { rejectOtherGeneration } from './other-generation.ts';
 import type { Sink } from './reply.ts';
 import { narrowestTerm, type Selection } from './selection.ts';
+import { retryDuringElection, streamError } from './watch-errors.ts';
 import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine, visible } from './watch-events.ts';
 
 export interface WatcherOptions {
@@ -54,10 +54,13 @@ export class Watcher {
   readonly #sight: string;
   /** True while events may be written as they arrive: the position is that of the cache and the socket is writable. */
   #live = false;
+  /** Whether the client has the whole state, and waits only for changes. */
+  #hasState: boolean;
 
   constructor(options: WatcherOptions, sink: Sink) {
     this.#options = options;
     this.#sink = sink;
+    this.#hasState = options.start.after !== undefined;
     const { apiVersion, namespace, label, field, shard } = options.selection;
     this.#sight = JSON.stringify([options.form.key, apiVersion, namespace, label, field, shard]);
   }
@@ -77,6 +80,7 @@ export class Watcher {
     let unsubscribe: (() => void) | undefined;
     try {
       await this.#begin(stop);
+      this.#hasState = true;
       this.#options.onBegun?.();
       await this.#replayStoreHistory(stop);
       unsubscribe = cache.subscribe(
@@ -88,7 +92,7 @@ export class Watcher {
       await this.#bookmarks(stop, deadlineMs);
       if (signal.aborted) this.#finalBookmark(isLate ? this.#options.start.after : undefined);
     } catch (error) {
-      if (!stop.aborted) this.#sink.write(errorLine(this.#options.form, asStatus(error).toStatus()));
+      if (!stop.aborted) this.#writeError(error);
     } finally {
       unsubscribe?.();
       cancel();
@@ -99,10 +103,11 @@ export class Watcher {
   /** Sets the position, and writes the initial state if there is one. */
   async #begin(stop: CancelSignal): Promise<void> {
     const { cache, clock, start, form } = this.#options;
+    const { after } = start;
     await freshen(cache, start.atLeast, clock);
-    if (start.after !== undefined) {
-      await rejectOtherGeneration(cache, start.after);
-      this.#position = start.after;
+    if (after !== undefined) {
+      await retryDuringElection(() => rejectOtherGeneration(cache, after), clock, stop);
+      this.#position = after;
       return;
     }
     const none = { objects: [], revision: cache.revision };
@@ -115,9 +120,15 @@ export class Watcher {
 
   /** Writes the events of a resumed watch that predate the cache's window or this server's start. */
   async #replayStoreHistory(stop: CancelSignal): Promise<void> {
-    const { cache, start, selection, bookmarks, form } = this.#options;
-    if (start.after === undefined || cache.countSince(start.after) !== undefined) return;
-    const { events, upTo } = await cache.storeHistory(start.after, narrowestTerm(selection), selection.one);
+    const { cache, clock, start, selection, bookmarks, form } = this.#options;
+    const { after } = start;
+    if (after === undefined || cache.countSince(after) !== undefined) return;
+    const read = async (): Promise<PastEvents> => {
+      // A restore between two attempts can move the cache's window back.
+      if (cache.countSince(after) !== undefined) throw expired(WATCH_EXPIRED);
+      return cache.storeHistory(after, narrowestTerm(selection), selection.one);
+    };
+    const { events, upTo } = await retryDuringElection(read, clock, stop);
     await this.#writeEvents(events, stop);
     this.#position = upTo;
     // Otherwise a client whose servers keep failing before their first bookmark needs more history each time.
@@ -146,7 +157,7 @@ export class Watcher {
     try {
       this.#take(events);
     } catch (error) {
-      this.#gap(asStatus(error));
+      this.#gap(error);
     }
   }
 
@@ -161,7 +172,7 @@ export class Watcher {
     const write = (): number => this.#writeBurst(fresh, last.resourceVersion);
     if (this.#options.clock.job?.()?.runNow(write) ?? write() >= 0) return;
     this.#live = false;
-    this.#writeInSlices(fresh, last.resourceVersion).catch((error: unknown) => this.#gap(asStatus(error)));
+    this.#writeInSlices(fresh, last.resourceVersion).catch((error: unknown) => this.#gap(error));
   }
 
   /** Writes events up to a revision in one piece, and returns its size, or -1 if they are too large for that. */
@@ -188,10 +199,14 @@ export class Watcher {
    * Events are lost: the watch ends, and the client must start again from its own position. As in kube-apiserver's
    * cacher. With a `reason`, that position is no longer valid and the client must list again.
    */
-  #gap(reason: ApiError | undefined): void {
+  #gap(reason: unknown): void {
     this.#live = false;
-    if (reason !== undefined) this.#sink.write(errorLine(this.#options.form, reason.toStatus()));
+    if (reason !== undefined) this.#writeError(reason);
     this.#finish();
+  }
+
+  #writeError(error: unknown): void {
+    this.#sink.write(errorLine(this.#options.form, streamError(error, { hasState: this.#hasState }).toStatus()));
   }
 
   /** Pauses while the socket is full. Once it drains, the missed events are written. */
@@ -288,5 +303,3 @@ type LineOf = (whole: CachedObject, index: number) => readonly Buffer[];
 function* linesOf(objects: readonly CachedObject[], first: number, lineOf: LineOf): Generator<readonly Buffer[]> {
   for (const [index, object] of objects.entries()) yield lineOf(object, first + index);
 }
-
-const asStatus = (error: unknown): ApiError => (error instanceof ApiError ? error : internalError(messageOf(error)));

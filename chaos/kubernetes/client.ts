@@ -12,7 +12,7 @@ import {
 } from './object.ts';
 import { type ClientTime, MACHINE_TIME } from './time.ts';
 import { type HttpResult, TlsTransport, type Transport } from './transport.ts';
-import { type KubeWatch, type WatchClose, watchLines } from './watch.ts';
+import { findOddity, type KubeWatch, type WatchClose, watchLines } from './watch.ts';
 import type { ClusterUnderTest } from './workload.ts';
 
 /** A kind of object and the path at which it is served. */
@@ -159,7 +159,8 @@ export class KubeClient {
       const timeoutMs = watch.seconds * 1_000 + KUBE_LIMITS.watchGraceMs;
       return this.#transport.lines({ method: 'GET', url, timeoutMs, signal }, onLine);
     });
-    if (close.type === 'garbled') this.oddities.push(`a watch sent ${JSON.stringify(close.line)}`);
+    const oddity = findOddity(watch, close);
+    if (oddity !== undefined) this.oddities.push(oddity);
     if (close.type === 'broken' || (close.type === 'refused' && close.status.code >= 500)) this.#leave(at);
     return close;
   }

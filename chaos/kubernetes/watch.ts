@@ -14,7 +14,7 @@ export type WatchClose =
   /** The watch timed out, or the API server stopped. */
   | { readonly type: 'ended' }
   /** The API server returned an error, as an ERROR event or instead of the stream. */
-  | { readonly type: 'refused'; readonly status: KubeStatus }
+  | { readonly type: 'refused'; readonly status: KubeStatus; readonly isEvent: boolean }
   | { readonly type: 'broken'; readonly why: string }
   /** The stream had a line that is not an event. */
   | { readonly type: 'garbled'; readonly line: string };
@@ -37,7 +37,7 @@ export async function watchLines(
     if (error !== undefined) return;
     const message = parseMessage(line);
     if (message === undefined) error = { type: 'garbled', line: line.slice(0, 200) };
-    else if (message.type === 'error') error = { type: 'refused', status: message.status };
+    else if (message.type === 'error') error = { type: 'refused', status: message.status, isEvent: true };
     else onMessage(message);
   });
   if (error !== undefined) return error;
@@ -47,8 +47,16 @@ export async function watchLines(
     case 'failed':
       return { type: 'broken', why: end.why };
     case 'refused':
-      return { type: 'refused', status: statusOf(parseFields(end.body), end.status) };
+      return { type: 'refused', status: statusOf(parseFields(end.body), end.status), isEvent: false };
   }
+}
+
+/** Describes an end of a watch that kube-apiserver never causes. */
+export function findOddity({ query }: KubeWatch, close: WatchClose): string | undefined {
+  if (close.type === 'garbled') return `a watch sent ${JSON.stringify(close.line)}`;
+  const isResumed = Number(query['resourceVersion']) > 0 && query['sendInitialEvents'] === undefined;
+  if (!isResumed || close.type !== 'refused' || !close.isEvent || close.status.code === 410) return undefined;
+  return `a resumed watch sent the error ${close.status.code}: ${close.status.message}`;
 }
 
 function parseMessage(

@@ -90,4 +90,11 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'return this.#take(cache.since(this.#position) ?? []);',
     replace: 'return;',
   }),
+  planted('informer-gets-errors-of-the-store', {
+    story: 'a resumed watch of the API server passes on a failure of the store, instead of 410',
+    profile: 'api-servers',
+    file: 'apiserver/handlers/watch-errors.js',
+    find: '(error.code === 410 || !hasState)',
+    replace: 'true',
+  }),
 ];

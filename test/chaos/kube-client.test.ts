@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { CONFIG_MAPS, KubeClient } from '../../chaos/kubernetes/client.ts';
-import type { WatchMessage } from '../../chaos/kubernetes/watch.ts';
+import { findOddity, type WatchMessage } from '../../chaos/kubernetes/watch.ts';
 import { ensurePki, type Pki, servingCertificate } from '../../pki/store.ts';
 
 /**
@@ -145,4 +145,16 @@ test('a watch reports its events and how it ended', { timeout: 10_000 }, async (
     assert.equal(client.oddities.length, type === 'garbled' ? 1 : 0);
     client.close();
   }
+});
+
+test('an ERROR event other than 410 is an oddity, if the watch was resumed', () => {
+  const isOdd = (query: Record<string, string>, code: number, isEvent: boolean): boolean => {
+    const close = { type: 'refused', status: { code, reason: '', message: '' }, isEvent } as const;
+    return findOddity({ query, onMessage: () => undefined }, close) !== undefined;
+  };
+  const resumed = { resourceVersion: '7' };
+  assert.ok(isOdd(resumed, 500, true));
+  assert.ok(!isOdd(resumed, 410, true) && !isOdd(resumed, 500, false));
+  for (const query of [{}, { resourceVersion: '0' }, { ...resumed, sendInitialEvents: 'true' }])
+    assert.ok(!isOdd(query, 500, true));
 });
