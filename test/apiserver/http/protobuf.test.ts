@@ -115,7 +115,7 @@ describe('clients that accept only protobuf', () => {
     kv.put1('/registry/configmaps/damaged/x', Buffer.from(value));
     const frames = Buffer.from(await answer.arrayBuffer());
     const { code, message } = decoded(frames.subarray(frames.indexOf('k8s\0')), status);
-    assert.deepEqual([code, message], [500, 'Internal error occurred: a stored object is not valid JSON']);
+    assert.deepEqual([code, message], [410, 'The watch cannot continue: a stored object is not valid JSON']);
   });
 
   it('receive errors in the stream', async () => {
