@@ -26,7 +26,7 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
   const agents: Agent[] = [];
   let server: WholeServer;
 
-  /** Sends requests as one user, over connections of their own. */
+  /** Sends requests as one user, over connections of their own. A watch resolves with its headers, and stays open. */
   const client = (token: string) => {
     const agent = new Agent({ ca: server.tls.ca, keepAlive: true });
     agents.push(agent);
@@ -35,7 +35,9 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
         const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
         const sent = request(server.url + path, { method, agent, headers, timeout: 20_000 }, (response) => {
           response.resume();
-          response.on('end', () => resolve({ code: response.statusCode ?? 0, headers: response.headers }));
+          const answer = { code: response.statusCode ?? 0, headers: response.headers };
+          if (path.includes('watch=true')) resolve(answer);
+          else response.on('end', () => resolve(answer));
         });
         sent.on('error', reject);
         sent.end(body === undefined ? undefined : JSON.stringify(body));
@@ -156,11 +158,9 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
 
   it('leaves no watch in the place of another request', async () => {
     const send = client('modest-token');
-    const watches = Array.from({ length: 60 }, () =>
-      send('GET', '/api/v1/namespaces/default/configmaps?watch=true&timeoutSeconds=2'),
-    );
-    await sleep(300);
+    // One at a time, because a watch does need a seat until it has begun, and the queues are short.
+    for (let i = 0; i < 60; i++)
+      assert.equal((await send('GET', '/api/v1/namespaces/default/configmaps?watch=true')).code, 200);
     assert.equal((await send('GET', '/api/v1/namespaces/default')).code, 200);
-    for (const { code } of await Promise.all(watches)) assert.equal(code, 200);
   });
 });
