@@ -50,6 +50,8 @@ export interface Informer<T extends Stored> {
 export interface EncodedObjects {
   /** Resolves when the initial state has been loaded. That state produces no events. */
   ready(): Promise<void>;
+  /** Resolves when the view contains everything that was committed before the call. */
+  waitFresh(): Promise<void>;
   /** Errors: ApiError 500 if one of the objects is unreadable. */
   list(namespace?: string): readonly EncodedObject[];
   /** Lists the objects, but returns an unreadable object in its last readable state or omits it. */

@@ -5,9 +5,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
 
 /** The objects of one resource: its watch cache, or a mirror of that in another process. */
-export interface ObjectSource
-  extends EncodedObjects,
-    Pick<ResourceCache, 'revision' | 'checkReadable' | 'waitFor' | 'waitFresh'> {
+export interface ObjectSource extends EncodedObjects, Pick<ResourceCache, 'revision' | 'checkReadable' | 'waitFor'> {
   get(namespace: string, name: string): EncodedObject | undefined;
 }
 

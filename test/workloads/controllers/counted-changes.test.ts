@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
-import { countedDeletions } from '../../../workloads/controllers/core/counted-deletions.ts';
+import { countedChanges } from '../../../workloads/controllers/core/counted-changes.ts';
 import { widgets } from '../../apiserver/kit/api.ts';
 import { testCluster } from '../../apiserver/kit/cluster.ts';
 import { until } from '../../kit/wait.ts';
@@ -16,14 +16,19 @@ test('deleting a counted object wakes the quotas of its namespace, and removing 
   }
   await registry.cache(quotas).waitFresh();
   await registry.cache(widget).waitFresh();
-  const { watch, follow } = countedDeletions();
+  const seen: string[] = [];
+  const { watch, follow } = countedChanges(({ namespace }, resource, { type }) => {
+    seen.push(`${namespace} ${resource} ${type}`);
+  });
   const woken: string[] = [];
   const stop = watch(localCaches(registry, catalog))?.start(({ namespace }) => void woken.push(namespace));
-  follow(registry.cache(widget));
+  follow('widgets.test.io', registry.cache(widget));
 
+  await registry.create(widget, 'a', { apiVersion: 'test.io/v1', kind: 'Widget', metadata: { name: 'new' } });
   await registry.delete(widget, 'b', 'w');
   await until(() => woken.length > 0, { what: 'the quota wakes' });
   assert.deepEqual(woken, ['b']);
+  assert.deepEqual(seen, ['a widgets.test.io ADDED', 'b widgets.test.io DELETED']);
   catalog.replace(widgets, []);
   assert.deepEqual(woken, ['b', 'a', 'b']);
   stop?.();
