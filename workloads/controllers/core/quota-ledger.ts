@@ -2,7 +2,10 @@ import { type Amounts, greatest, sumAmounts } from '../../../apiserver/api/core/
 
 /** A write is assumed to be stored within this time after its charge, or never. */
 export const WRITE_MS = 10_000;
-/** A quota that keeps changing loses a surplus that every recount has found for this long. */
+/**
+ * A quota that keeps changing loses the surplus that every recount has found for this long. A recount that sees an
+ * object before its charge finds too little, which delays the rest by another period.
+ */
 export const SURPLUS_MS = 60_000;
 
 /** The result of a recount, to be applied to the usage that the quota records at the time of the write. */
