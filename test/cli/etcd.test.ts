@@ -149,6 +149,8 @@ suite('a program called etcd', { skip: NO_OPENSSL }, () => {
     const lost = await run(etcd, [
       '--name=from-file',
       `--data-dir=${dataDir}`,
+      `--listen-client-urls=http://127.0.0.1:${port}`,
+      `--advertise-client-urls=http://127.0.0.1:${port}`,
       `--listen-peer-urls=http://127.0.0.1:${peer}`,
     ]);
     assert.match(`${lost.code} ${lost.stderr}`, /^1 [\s\S]*start it with that --wal-dir/);

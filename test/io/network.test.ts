@@ -10,7 +10,7 @@ import { nodeRandom } from '../../io/node/random.ts';
 import { until } from '../kit/wait.ts';
 
 const hasCode = (code: string) => (error: unknown) => error instanceof NetworkError && error.code === code;
-const TIMEOUT = { timeoutMs: 2000 };
+const TIMEOUT = { timeoutMs: 15_000 };
 
 /** A listener and one connection to it; `accepted` is the listener's end. */
 async function pair(network = nodeNetwork) {

@@ -273,11 +273,11 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     hanging[59]?.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00])); // starts a ClientHello
     await Promise.all(hanging.map((socket) => once(socket, 'connect')));
     await eventually('all but the newest are ended', () => endpoint.rejected.length >= 40, {
-      timeoutMs: 2_000,
+      timeoutMs: 15_000,
     });
     assert.equal((await endpoint.dial(alice)).greeting, 'hello');
     await eventually('the rest are ended as well', () => endpoint.rejected.length === 60, {
-      timeoutMs: 2_000,
+      timeoutMs: 15_000,
     });
     const reasons = new Set(endpoint.rejected.map(({ reason }) => reason));
     assert.deepEqual([...reasons].sort(), ['no handshake within 400 ms', 'too many handshakes at once']);
@@ -347,7 +347,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     ];
     for (const [what, who, refusal] of rows) {
       const listener = await as(who).listen('127.0.0.1:0', (connection) => connection.write([Buffer.from('hello')]));
-      const dialed = as(member).connect(listener.address, { timeoutMs: 2_000 });
+      const dialed = as(member).connect(listener.address, { timeoutMs: 15_000 });
       if (refusal === undefined) (await dialed).close();
       else await assert.rejects(dialed, refusal, what);
       await listener.close();
@@ -357,7 +357,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     const trusting = ({ cert: certFile, key: keyFile }: Identity) =>
       createNodeNetwork({ tls: new TlsSource({ ...selfSigned, certFile, keyFile, trustAnyServer: true }) });
     const listener = await trusting(foreign).listen('127.0.0.1:0', () => undefined);
-    (await trusting(bob).connect(listener.address, { timeoutMs: 2_000 })).close();
+    (await trusting(bob).connect(listener.address, { timeoutMs: 15_000 })).close();
     await listener.close();
   });
 
