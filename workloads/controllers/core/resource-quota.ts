@@ -74,8 +74,10 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
       accounts.set(keyText(key), { uid, ledger, measure });
       for (const [resource, cache] of caches) changes.follow(resource, cache);
       const recorded = { used: parseAmounts(quota.status.used), version: quota.metadata.resourceVersion };
+      // Before the count, so that a Pod that expires during it causes another one.
+      scheduleRecount(quota, tools);
       const correction = ledger.recount(usagesOf(key.namespace, caches, measure), recorded, nowMs);
-      scheduleRecount(quota, ledger, tools);
+      if (ledger.nextExpiryMs < Infinity) tools.again(Math.max(ledger.nextExpiryMs - tools.clock.nowMs(), 0));
       await writeStatus(quota, correction, tools);
     },
   });
@@ -112,14 +114,12 @@ async function writeStatus(quota: ResourceQuota, correction: Correction, tools: 
 }
 
 /** Schedules a recount for the changes that no event announces. */
-function scheduleRecount(quota: ResourceQuota, ledger: QuotaLedger, tools: Tools): void {
-  const wallMs = tools.clock.wallMs();
-  const podMs = tools
-    .list(pod, quota.metadata.namespace)
-    .reduce((ms, one) => Math.min(ms, untilExpiryMs(one, wallMs)), Infinity);
-  const nextMs = Math.min(podMs, Math.max(ledger.nextExpiryMs - tools.clock.nowMs(), 0));
-  const isPolled = resourcesOf(quota).some((resource) => !MEASURED.includes(resource));
-  if (isPolled || nextMs < Infinity) tools.again(Math.min(nextMs, RECOUNT_MS));
+function scheduleRecount(quota: ResourceQuota, tools: Tools): void {
+  if (resourcesOf(quota).some((resource) => !MEASURED.includes(resource))) tools.again(RECOUNT_MS);
+  const nowMs = tools.clock.wallMs();
+  const pods = tools.list(pod, quota.metadata.namespace);
+  const nextMs = pods.reduce((ms, one) => Math.min(ms, untilExpiryMs(one, nowMs)), Infinity);
+  if (nextMs < Infinity) tools.again(Math.min(nextMs, RECOUNT_MS));
 }
 
 /** Returns the time until a Pod that is stuck terminating stops counting, or Infinity. */
