@@ -5,6 +5,7 @@ export const RELEASES = {
   '0.4.0': 'd13e4f8e',
   '0.5.0': 'fd463747',
   '0.6.0': '9b1dd6f8',
+  '0.7.0': '8980ad68',
 } as const;
 
 /** The version of a release. */
@@ -13,5 +14,5 @@ export type Release = keyof typeof RELEASES;
 /** All versions in `RELEASES`, oldest first. */
 export const VERSIONS = Object.keys(RELEASES) as readonly Release[];
 
-/** The release from which most users upgrade. */
+/** The previous release: the only one that tests build, and from which a rolling upgrade starts. */
 export const LATEST_RELEASE = VERSIONS.at(-1) as Release;
