@@ -89,8 +89,6 @@ export interface ArchiveOptions {
   /** Must be fit for cryptography. */
   readonly random: Random;
   readonly codec?: Codec;
-  /** Reports whether every member can read compressed objects. */
-  readonly mayCompress?: (() => boolean) | undefined;
 }
 
 /** Typed access to the objects at one URL. Methods fail with ArchiveError. */
@@ -263,9 +261,9 @@ export class Archive {
   }
 
   #write(address: Address, chunks: Pieces): Promise<void> {
-    const { keys, random, codec, mayCompress } = this.#options;
-    // Every release can read the record of a timeline, and so list the archive.
-    const isPlain = address.owner === NO_OWNER || mayCompress?.() === false;
+    const { keys, random, codec } = this.#options;
+    // The record of a timeline is too small to compress.
+    const isPlain = address.owner === NO_OWNER;
     const sealing = { key: keys[0], random, codec: isPlain ? undefined : codec };
     return this.store.put(address.name, seal(address, chunks, sealing));
   }

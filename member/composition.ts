@@ -1,6 +1,6 @@
 import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { messageOf } from '../base/error-message.ts';
-import { encodeLogCommand } from '../proto/command.ts';
+import { COMMAND_FORMAT, encodeLogCommand } from '../proto/command.ts';
 import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import { createRaft } from '../raft/node.ts';
 import type { RaftNode, SnapshotMeta } from '../raft/types.ts';
@@ -146,7 +146,7 @@ export function makePeers(context: MemberContext): Peers {
       memberId: member.id,
       serverVersion: member.config.serverVersion,
       addresses: member.config.advertisePeerUrls.map((url) => peerAddressOf(url)),
-      commandFormat: member.format,
+      commandFormat: COMMAND_FORMAT,
       clusterFormat: () => member.machine.clusterFormat,
       founding: () => context.founding.record,
       descent: () => context.keeper.descent,
@@ -231,8 +231,6 @@ export function makeProposals(context: MemberContext): Proposals {
         .call(leader, proposeCall(proposals, term), timeoutMs)
         .then((result) => positionsOf(result, proposals.length)),
     onAsking: () => context.clientActivity.asked(),
-    takesMany: (leader) => context.peers.revision(leader) > 0,
-    checksTerm: (leader) => context.peers.revision(leader) > 2,
     soon: member.io.soon ?? queueMicrotask,
   });
 }
@@ -247,7 +245,6 @@ export function makeLeases(context: MemberContext): LeaseKeeper {
     isLeader: () => member.isLeader,
     confirmLeadership: (deadline) => context.reads.barrier(deadline),
     ask: (to, call, timeoutMs) => context.peers.call(to, call, timeoutMs),
-    takesMany: (leader) => context.peers.revision(leader) > 1,
     soon: member.io.soon ?? queueMicrotask,
     // Append locally and never retry: under a new leader the lease has its full TTL again or has been renewed.
     revoke: (ID) => {
@@ -389,7 +386,6 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
     disk: io.disk,
     dir: `${config.dataDir}/snapshots`,
     clusterId,
-    format: member.format,
     backends: opened.backends,
     replica: context.replica,
     cacheBytes: Math.min(

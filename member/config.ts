@@ -52,10 +52,6 @@ export interface MemberConfig {
   readonly valueCacheBytes?: number;
   /** If unset, a full store rejects every write that adds data, as etcd does. */
   readonly reserve?: ReserveConfig;
-  /** The newest supported command format. Defaults to COMMAND_FORMAT; tests lower it to emulate an older version. */
-  readonly format?: number;
-  /** The newest supported data directory format. Defaults to DIRECTORY_FORMAT; tests lower it likewise. */
-  readonly directoryFormat?: number;
   /** If unset, history is kept until a client compacts it. */
   readonly autoCompaction?: AutoCompaction;
   /** Comparisons of the members' backends. Disabled by default. */

@@ -44,7 +44,6 @@ export async function stopComponents(
   await context.snapshots.close();
   await context.scrubber.stop();
   await context.checkpointer.stop({ saves: isClean });
-  await context.background.olderMembers.recorded;
   await opened.wal.close().catch(() => undefined);
   await opened.backends.close().catch(() => undefined);
 }

@@ -319,14 +319,6 @@ export const MEMORY_LIMITS = {
   leaseListShare: 1 / 4,
 } as const;
 
-/** How 0.6.0 limits its live data (`background/older-members.ts`). */
-export const OLDER_MEMORY_LIMITS = {
-  /** The memory that live keys may not use, which is at most `mostReservedShare` of the limit. */
-  reservedBytes: 320 * 1024 * 1024,
-  mostReservedShare: 0.75,
-  indexBytesPerKey: 200,
-} as const;
-
 /** Limits on tokens and passwords. */
 export const TOKEN_LIMITS = {
   /** Maximum valid simple tokens. Beyond it, the least recently used is evicted. */

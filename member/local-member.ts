@@ -22,7 +22,6 @@ import type { ClusterView } from './reconfiguration.ts';
 export interface LocalMember {
   readonly id: MemberId;
   readonly clusterId: bigint;
-  readonly format: number;
   readonly config: MemberConfig;
   readonly limits: MemberLimits;
   readonly times: MemberTimes;
@@ -42,8 +41,6 @@ export interface LocalMember {
   readonly fenced: string | undefined;
   readonly shortage: Shortage | undefined;
   readonly dataLimitBytes: number;
-  /** Whether no member runs a release that keeps all values in memory. */
-  readonly allCacheValues: boolean;
   assertServing(): void;
   raftStatus(): RaftStatus;
   clusterView(): ClusterView;

@@ -2,7 +2,7 @@ import type { Index, MemberId } from '../base/brand.ts';
 import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
 import { MemoryBudget } from '../io/memory-budget.ts';
-import { COMMAND_FORMAT, type CommandOptions } from '../proto/command.ts';
+import type { CommandOptions } from '../proto/command.ts';
 import type { CommandBody } from '../proto/command-rules.ts';
 import type { HashKVResponse, ResponseHeader } from '../proto/gen/etcd.ts';
 import { encodeConfChange } from '../raft/conf-change.ts';
@@ -80,8 +80,6 @@ export class Member implements LocalMember {
   /** The memory that clients can make this member use. Its servers claim from it too. */
   readonly budget: MemoryBudget;
   readonly config: MemberConfig;
-  /** The newest command format that this member understands. */
-  readonly format: number;
   /** Resolves with the reason if the member stops by itself: its disk failed, or it was removed from the cluster. */
   readonly ended: Promise<MemberEvent>;
   readonly upstream: Upstream = new Upstream(this);
@@ -99,7 +97,6 @@ export class Member implements LocalMember {
   ) {
     const { identity } = from.opened;
     this.config = config;
-    this.format = config.format ?? COMMAND_FORMAT;
     this.io = io;
     this.budget = new MemoryBudget(io.memoryLimitBytes, io.processMemory);
     const compactEveryBytes = Math.min(MEMBER_LIMITS.compactEveryBytes, this.budget.plan.logBytes);
@@ -203,18 +200,9 @@ export class Member implements LocalMember {
     return this.#context.background.dataLimitBytes;
   }
 
-  get allCacheValues(): boolean {
-    return this.#context.background.olderMembers.areGone;
-  }
-
   /** How this member compares with its peers. */
   get fitness(): Fitness {
     return this.#context.background.fitness;
-  }
-
-  /** Whether all members are known to run a release after 0.2.0. */
-  get isUpgraded(): boolean {
-    return this.#context.background.isUpgraded;
   }
 
   /** Whether this member leads, or has a leader that it can reach and whose entries it can apply. */

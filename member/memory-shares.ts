@@ -22,7 +22,7 @@ export function cacheLimitOf(
 
 /**
  * Returns the memory that a follower needs for a second index while it receives a snapshot. The cache uses it
- * meanwhile. It is at most the size of the values, so that no store that fits in 0.6.0 exceeds the limit.
+ * meanwhile. It counts for at most the size of the values, so that a store of small values does not lose half its limit.
  */
 export function secondIndexBytes({ keys }: MachineMemory, liveBytes: number): number {
   return Math.min(keys, Math.round(liveBytes * (1 + MVCC_LIMITS.maxDeadShare)));

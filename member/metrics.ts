@@ -253,14 +253,6 @@ export class MemberMetrics {
           to(member),
         ),
       ),
-      ...followers.map(({ member }) =>
-        gauge(
-          'keelson_follower_held_back',
-          'Deprecated. Always 0: entries are sent to every follower at once.',
-          0,
-          to(member),
-        ),
-      ),
       ...[...this.#roundTrips].map(([peer, from]) =>
         histogram('etcd_network_peer_round_trip_time_seconds', 'Round-trip time to another member.', from, to(peer)),
       ),

@@ -15,6 +15,8 @@ export type MemberEvent =
       /** Whether the member loaded a checkpoint and the later rows, instead of every row. */
       readonly fromCheckpoint: boolean;
     }
+  /** The data directory has an earlier format, and is converted before the member starts. */
+  | { readonly type: 'convertingDirectory'; readonly fromFormat: number; readonly toFormat: number }
   /** A long start or import has read this much. */
   | { readonly type: 'loading'; readonly doneBytes: number; readonly totalBytes: number }
   /** The member's name and client URLs are published to the cluster. */
@@ -44,13 +46,6 @@ export type MemberEvent =
   | { readonly type: 'storeSweeping'; readonly doneBytes: number; readonly totalBytes: number }
   /** Dead rows stay on disk, because rewriting the live ones beside them needs more free space. */
   | { readonly type: 'spaceNotReclaimed'; readonly neededBytes: number; readonly advice: string }
-  /** A release that keeps all values in memory would have a shortage with this member's data and limit. */
-  | {
-      readonly type: 'downgradeNeedsMemory';
-      readonly neededBytes: number;
-      readonly availableBytes: number;
-      readonly advice: string;
-    }
   | { readonly type: 'logCompacted'; readonly index: number }
   | { readonly type: 'storeCompacted'; readonly revision: number }
   | { readonly type: 'storeSwept'; readonly revision: number; readonly rows: number; readonly durationMs: number }
@@ -117,7 +112,7 @@ export type MemberEvent =
 export type Shortage = 'disk space' | 'memory';
 
 /** The part of a member's memory that an operator should reduce. */
-export type MemoryCause = 'keys' | 'history' | 'leases' | 'auth' | 'connections' | 'upgrade';
+export type MemoryCause = 'keys' | 'history' | 'leases' | 'auth' | 'connections';
 
 /** The reason why a leader stepped down. */
 export type StepDownReason = 'corrupt' | 'slow-disk' | 'slow' | 'wrong-clock';

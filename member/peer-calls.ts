@@ -1,5 +1,6 @@
 import type { Index, Term } from '../base/brand.ts';
 import { StoreError } from '../base/store-error.ts';
+import { COMMAND_FORMAT } from '../proto/command.ts';
 import { LocalCluster, promoteHere } from './clients/local-cluster.ts';
 import type { ProposalData } from './clients/pending.ts';
 import type { Position } from './clients/proposals.ts';
@@ -23,7 +24,7 @@ export function answerPropose(
   const { append } = leader;
   const sent = call.case === 'propose' ? { proposals: [call.propose], term: call.propose.term } : call.proposeAll;
   // The sender proposes them again once its term has ended, so a call that arrives late must not be appended.
-  const proposals = sent.term === 0 || sent.term === leader.term ? sent.proposals : [];
+  const proposals = sent.term === leader.term ? sent.proposals : [];
   const kept = keptData(proposals);
   let first: Position | undefined;
   let taken = 0;
@@ -39,7 +40,7 @@ export function answerPropose(
     : { case: 'proposeAll', proposeAll: { index, term, taken } };
 }
 
-/** Builds the call that forwards proposals. A single proposal uses the form that all versions understand. */
+/** Builds the call that forwards proposals. */
 export function proposeCall(proposals: readonly ProposalData[], term: Term): Propose {
   const wires = proposals.map(({ type, data }) => ({ type: typeToWire(type), data }));
   const [only] = wires;
@@ -134,11 +135,12 @@ function statusOf(member: LocalMember): Extract<PeerResult, { case: 'memberStatu
     compactRevision,
     serverVersion: member.config.serverVersion,
     isLearner: member.isLearner,
-    commandFormat: member.format,
+    commandFormat: COMMAND_FORMAT,
     hasShortage: member.shortage !== undefined,
     fitness: member.fitness.report(),
     lastUpload: member.replica.lastUpload,
+    // Without these, a member of 0.7.0 would apply the memory limit of 0.6.0.
     cachesValues: true,
-    allCacheValues: member.allCacheValues,
+    allCacheValues: true,
   };
 }

@@ -12,8 +12,8 @@ interface Rules<Body> {
   /** The format that introduced the command. A new command takes a format that no release has. */
   readonly format: number;
   /**
-   * Set if it may be proposed whatever the cluster's format. Its own format then only makes an older member stop instead
-   * of skipping it. It does not raise the cluster's format, so clusters without it can still be downgraded.
+   * Set if every supported release understands it, so that it may be proposed whatever the cluster's format. It does
+   * not raise that format.
    */
   readonly isUngated?: true;
   /** The bytes that it may add. A command that costs 0 is never rejected for lack of space. */
@@ -36,7 +36,6 @@ export const COMMAND_RULES = {
   compaction: { format: 1, cost: 0, ifCorrupt: 'rejected', inTakeover: 'both' },
   leaseGrant: { format: 1, cost: () => LEASE_BYTES, ifCorrupt: 'rejected', inTakeover: 'etcd' },
   leaseRevoke: { format: 1, cost: 0, ifCorrupt: 'rejected', inTakeover: 'etcd' },
-  // It is newer than its format, but changes no replicated state, so an older member may skip it.
   leaseTimes: { format: 1, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
   auth: { format: 1, cost: 0, ifCorrupt: 'applied', inTakeover: 'neither' },
   alarm: { format: 1, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
@@ -50,7 +49,7 @@ export const COMMAND_RULES = {
   stateHashVote: { format: 2, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
   // Only clusters that a takeover founded have it.
   takeover: { format: 3, isUngated: true, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
-  // Only recovered clusters have it, and older versions understand the rows that it writes.
+  // Only recovered clusters have it.
   revisionRaise: { format: 4, isUngated: true, cost: 0, ifCorrupt: 'applied', inTakeover: 'neither' },
 } as const satisfies { readonly [K in Name]: Rules<Extract<CommandBody, { readonly case: K }>> };
 

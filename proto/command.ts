@@ -54,14 +54,13 @@ export type OpenedCommand =
   | { readonly type: 'unknown'; readonly id: bigint; readonly reason: string };
 
 /**
- * Decodes the data of a log entry without throwing. Byte fields of the body are views of `data`. `newest` is the newest
- * supported format.
+ * Decodes the data of a log entry without throwing. Byte fields of the body are views of `data`.
  */
-export function openCommand(data: Uint8Array, newest = COMMAND_FORMAT): OpenedCommand {
+export function openCommand(data: Uint8Array): OpenedCommand {
   if (data.length === 0) return { type: 'empty' };
   try {
     const { format, id, identity, body, quotaBytes } = decodeCommand(data);
-    if (format > newest && !isUngated(body, format)) return { type: 'newer', id, format };
+    if (format > COMMAND_FORMAT && !isUngated(body, format)) return { type: 'newer', id, format };
     if (format === 0 || body === undefined) return { type: 'unknown', id, reason: 'no command' };
     return { type: 'command', id, body, identity, quotaBytes };
   } catch (error) {

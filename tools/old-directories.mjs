@@ -3,7 +3,7 @@
 //
 // Usage: node tools/old-directories.mjs CHECKOUT NAME
 //
-// CHECKOUT must be built (npm run build). NAME is the prefix of the file names, e.g. 0.1.0.
+// CHECKOUT must be built (npm run build). NAME is the prefix of the file names, e.g. 0.7.0.
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import process from 'node:process';
@@ -18,6 +18,8 @@ const load = (path) => import(pathToFileURL(resolve(checkout, 'dist', path)).hre
 const { RealCluster } = await load('test/member/kit.js');
 /** @type {typeof import('../proto/gen/etcd.ts')} */
 const messages = await load('proto/gen/etcd.js');
+/** @type {typeof import('../member/start/metadata.ts')} */
+const { DIRECTORY_FORMAT } = await load('member/start/metadata.js');
 
 /** @param {string} text */
 const bytes = (text) => new TextEncoder().encode(text);
@@ -71,24 +73,21 @@ function filesIn(root, directory = root) {
 }
 
 mkdirSync(target, { recursive: true });
-for (const format of [2, 3, 4]) {
-  for (const end of ['killed', 'stopped', 'checkpoint']) {
-    const cluster = await RealCluster.create(1, {
-      limits: { checkpointKeys: end === 'checkpoint' ? 1 : 10_000 },
-      auth: { tokens: { type: 'simple', ttlMs: 300_000 }, bcryptCost: 4 },
-    });
-    cluster.formats.set('m1', format);
-    await cluster.start();
-    await cluster.leader();
-    await fill(cluster);
-    const state = await stateOf(cluster);
-    if (end === 'killed') await cluster.kill('m1');
-    else await cluster.member('m1').stop();
-    const text = JSON.stringify({ state, files: Object.fromEntries(filesIn(cluster.config('m1').dataDir)) });
-    const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
-    const packed = brotliCompressSync(Buffer.from(text), { params });
-    writeFileSync(join(target, `${name}-format${format}-${end}.json.br`), packed);
-    process.stdout.write(`format ${format}, ${end}: ${packed.length} B ${JSON.stringify(state)}\n`);
-  }
+for (const end of ['killed', 'stopped', 'checkpoint']) {
+  const cluster = await RealCluster.create(1, {
+    limits: { checkpointKeys: end === 'checkpoint' ? 1 : 10_000 },
+    auth: { tokens: { type: 'simple', ttlMs: 300_000 }, bcryptCost: 4 },
+  });
+  await cluster.start();
+  await cluster.leader();
+  await fill(cluster);
+  const state = await stateOf(cluster);
+  if (end === 'killed') await cluster.kill('m1');
+  else await cluster.member('m1').stop();
+  const text = JSON.stringify({ state, files: Object.fromEntries(filesIn(cluster.config('m1').dataDir)) });
+  const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
+  const packed = brotliCompressSync(Buffer.from(text), { params });
+  writeFileSync(join(target, `${name}-format${DIRECTORY_FORMAT}-${end}.json.br`), packed);
+  process.stdout.write(`${end}: ${packed.length} B ${JSON.stringify(state)}\n`);
 }
 process.exit(0);

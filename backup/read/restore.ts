@@ -42,7 +42,7 @@ export async function stateAt(archive: Archive, target: Target, timeline?: numbe
 }
 
 export function memoryBackend(): Promise<Backend> {
-  return new MemoryBackends({ isVolatile: true }).open('archive', 'revisionsApart');
+  return new MemoryBackends({ isVolatile: true }).open('archive');
 }
 
 /** A base that cannot be loaded. */

@@ -149,7 +149,7 @@ class Verifier {
     const options = { archive: this.#archive, timeline, onBytes: this.#onBytes, hashesAll: true };
     const { backends, directory, memoryLimitBytes } = this.#scratch;
     const path = `${directory}/${++this.#opened}`;
-    const backend = await backends.open(path, 'revisionsApart');
+    const backend = await backends.open(path);
     this.#paths.set(backend, path);
     const loaded = await Replay.from(base, { ...options, backend, memoryLimitBytes });
     const content = await contentOf(loaded);

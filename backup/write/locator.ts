@@ -151,7 +151,7 @@ export class Locator {
 
   /**
    * Advances a follower to the segment that its leader names, with one read. The result is `unknown` if the leader
-   * names no new segment. A leader of release 0.5.0 never names one, because its status lacks that field.
+   * names no new segment.
    */
   async followLeader(position: Position): Promise<'found' | 'missing' | 'unknown'> {
     if (!position.isWhole || !this.isOfGeneration(position.timeline)) return 'unknown';

@@ -74,12 +74,12 @@ function excuse(member: SimMember): void {
 
 /**
  * Flips a bit of a row in the database of a machine that is off. The member then takes the state of another member by
- * itself; all others must run, so that one of them has it. (A directory of the older format has no checksums.)
+ * itself; all others must run, so that one of them has it.
  */
 function rot(world: World, prng: Prng): string | undefined {
   const member = prng.pick(world.present);
   const areOthersUp = world.present.every((other) => other === member || other.running !== undefined);
-  if (!areOthersUp || !world.canSpareOne || !member.hasChecksums) return undefined;
+  if (!areOthersUp || !world.canSpareOne) return undefined;
   member.crash('process');
   const isRotten = member.rotBackend(prng);
   member.start();

@@ -7,7 +7,7 @@ import type { FaultKind } from './fault.ts';
 import { network } from './network.ts';
 import { power } from './power.ts';
 import { process } from './process.ts';
-import { upgrade } from './upgrade.ts';
+import { restart } from './restart.ts';
 
 /** Changes of membership are a workload of their own: workloads/operator.ts. */
 const KINDS: Record<Exclude<FaultGroup, 'members'>, FaultKind> = {
@@ -16,7 +16,7 @@ const KINDS: Record<Exclude<FaultGroup, 'members'>, FaultKind> = {
   power,
   disk,
   clock,
-  upgrade,
+  restart,
 };
 
 /** Injects and repairs faults of the plan's kinds, at intervals, until the clients stop. */

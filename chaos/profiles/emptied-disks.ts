@@ -18,7 +18,6 @@ export const emptiedDisks: Profile = {
     foundingListenMs: MEMBER_LIMITS.foundingListenMs,
   },
   aim: async (world, prng) => {
-    if (world.plan.faults.includes('upgrade')) return;
     while (!world.isOver) {
       await world.clock.sleep(prng.pick([100, 1000, 3000]) * prng.unit());
       if (world.isOver) return;

@@ -41,7 +41,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
   },
   {
     seed: 120,
-    options: { faults: ['upgrade', 'network', 'process'] },
+    options: { faults: ['restart', 'network', 'process'] },
     story: 'a watcher that came while history was read without previous values was served from that reading',
   },
   {

@@ -1,7 +1,7 @@
 import type { ProfileName } from '../profiles/names.ts';
 
 /** Kinds of faults; a seed combines some of them. */
-export const FAULT_GROUPS = ['network', 'process', 'power', 'disk', 'clock', 'members', 'upgrade'] as const;
+export const FAULT_GROUPS = ['network', 'process', 'power', 'disk', 'clock', 'members', 'restart'] as const;
 export type FaultGroup = (typeof FAULT_GROUPS)[number];
 
 /** The plan of a run, which follows from its seed. Times in milliseconds of true time. */

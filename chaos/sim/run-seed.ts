@@ -167,7 +167,7 @@ async function finish(world: World, guest: Guest | undefined): Promise<void> {
   const isCaughtUp = (): boolean =>
     world.startAll() &&
     world.isSettled() &&
-    // All run the newer version now, so the cluster moves to its format by itself.
+    // A new cluster moves to the newest format by itself.
     world.present.every(({ running }) => running?.member.machine.clusterFormat === COMMAND_FORMAT) &&
     haveWatchersCaughtUp(world);
   if (!(await world.until(isCaughtUp, ticksMs(SETTLE_TICKS))))

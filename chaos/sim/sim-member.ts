@@ -7,7 +7,6 @@ import type { MemberConfig } from '../../member/config.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import type { MemberEvent } from '../../member/observer.ts';
-import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import type { SimClock } from './clock.ts';
 import { SimDisk } from './disk.ts';
@@ -93,8 +92,6 @@ export class SimMember {
   diskSlowness = 1;
   /** The free space that its file system reports, if any. */
   freeDiskBytes: number | undefined;
-  /** The version of its code: the newest format of commands that its next run understands. */
-  format = COMMAND_FORMAT;
   /** Whether the disk has lost data that the member wrote. It may then refuse to start, and must be rebuilt. */
   isTainted = false;
   /**
@@ -191,15 +188,6 @@ export class SimMember {
   failBackend(code: 'IO' | 'NO_SPACE' | undefined): void {
     this.#backends.fail(code);
     this.#isBackendFailing = code !== undefined;
-  }
-
-  /**
-   * Its directory is of the format in which rows have checksums: it gets there at a start after the cluster has, not
-   * before.
-   */
-  get hasChecksums(): boolean {
-    const format = this.disk.contentOf(`${this.#config.dataDir}/FORMAT`);
-    return format !== undefined && utf8Text(format) !== `keelson ${FIRST_COMMAND_FORMAT}\n`;
   }
 
   /** Flips a bit in its database while it is off. Returns false if the database is empty. */
@@ -339,9 +327,7 @@ export class SimMember {
   }
 
   async #startMember(run: MemberRun, io: MemberIo, config: Partial<MemberConfig>): Promise<ActiveRun> {
-    const { format } = this;
-    const older = format < COMMAND_FORMAT && { format, directoryFormat: format }; // the first version had both alike
-    const member = await startMember({ ...this.#config, ...older, ...config }, io);
+    const member = await startMember({ ...this.#config, ...config }, io);
     if (run.isOver) throw new StoreError('STOPPED');
     run.member = member;
     run.client = localClient(member);

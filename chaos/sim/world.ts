@@ -8,7 +8,6 @@ import type { InitialMember, MemberConfig } from '../../member/config.ts';
 import type { MemberEvent } from '../../member/observer.ts';
 import { FRAME_HEADER_BYTES } from '../../member/peers/frames.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
-import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import { EMPTY_RANGE_REQUEST, EMPTY_ROLE, EMPTY_USER, encodeRole, encodeUser } from '../../proto/gen/etcd.ts';
 import { decodePeerFrame } from '../../proto/gen/peer.ts';
 import type { ConfState } from '../../raft/types.ts';
@@ -208,8 +207,6 @@ export class World {
     this.network.setLoss(0);
     this.network.setDelay(0.2, 3);
     for (const member of this.present) {
-      // Finish an upgrade that has begun, because the members may reject the older version by now.
-      if (member.format < COMMAND_FORMAT) this.#upgrade(member);
       this.putDiskBack(member);
       member.healDisk();
       member.resume();
@@ -234,11 +231,6 @@ export class World {
     member.crash('process');
     this.raft.forget(member.name);
     return member.putDiskBack();
-  }
-
-  #upgrade(member: SimMember): void {
-    member.format = COMMAND_FORMAT;
-    member.crash('process');
   }
 
   stop(): void {
@@ -333,7 +325,6 @@ export class World {
       onStarted: (of, run) => void recordRun(this, of, run),
       onStartFailed: (of, run, error) => this.#onStartFailed(of, run, error),
     });
-    if (this.plan.faults.includes('upgrade') && !this.isOver) member.format = FIRST_COMMAND_FORMAT;
     if (this.plan.drift > 0) member.clockRate = 1 + (2 * prng.unit() - 1) * this.plan.drift;
     this.members.push(member);
     return member;
@@ -345,9 +336,8 @@ export class World {
     this.note(() => `${member.name} could not start: ${error instanceof Error ? error.message : reason}`);
     if (member.isLeaving && error instanceof MemberRemovedError) member.isRetired = true;
     // The membership may have changed since the operator wrote the configuration, so the operator reads it again (and
-    // must succeed in the end). The cluster also rejects an older version once it has moved on to a newer one.
-    const isOutdated =
-      !member.hasTakenPart && (reason.includes('cannot join the cluster') || member.format < COMMAND_FORMAT);
+    // must succeed in the end).
+    const isOutdated = !member.hasTakenPart && reason.includes('cannot join the cluster');
     const isExcused = this.#isExcused(member, run, reason) || member.isRetired || isOutdated;
     if (!isExcused) this.violations.push(`${member.name} could not start: ${reason}`);
     member.crash('process');
@@ -384,8 +374,6 @@ export class World {
   }
 
   #isExcused(member: SimMember, run: MemberRun, reason: string): boolean {
-    // Put back in the moment in which the cluster went on.
-    if (member.format < COMMAND_FORMAT && reason.includes('upgrade this member')) return true;
     // The run that was to notice may have been killed before it could.
     if (member.isRotten && reason.includes('is damaged')) return true;
     return run.isExcused || member.isTainted;

@@ -1,5 +1,4 @@
 import type { Prng } from '../../base/prng.ts';
-import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 import { attempt } from './calls.ts';
@@ -120,12 +119,9 @@ class Operator {
   /** Returns true once the learner is a voter. */
   async #promote(member: SimMember): Promise<boolean> {
     if (member.isDown && !member.hasTakenPart) {
-      // The member list and the cluster's format may have changed since it was added, so the operator checks again
-      // before the next start.
+      // The member list may have changed since it was added, so the operator reads it again before the next start.
       const listed = await this.#list();
       if (listed !== undefined) member.expect(listed);
-      // The member may have been started in the meantime, as the version that it was.
-      if (member.isDown) member.format = COMMAND_FORMAT;
       member.start();
     }
     const url = urlOf(member.name);

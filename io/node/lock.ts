@@ -3,7 +3,7 @@ import { lockBySocket } from './lock-socket.ts';
 
 /**
  * Locks `directory` until it is released or the process exits for any reason. It takes two locks in turn. The socket
- * works across containers and PID namespaces. The file is for older versions and for file systems without sockets.
+ * works across containers and PID namespaces. The file is for file systems without sockets.
  * Errors: DiskError LOCKED, which names the directory and its holder.
  */
 export async function lockDirectory(directory: string): Promise<{ release(): Promise<void> }> {

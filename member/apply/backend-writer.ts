@@ -1,7 +1,7 @@
 import type { Index } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { type Clock, DiskError } from '../../io/interfaces.ts';
-import type { Backend, BackendOp, BackendSize } from '../../storage/backend/backend.ts';
+import type { Backend, BackendSize } from '../../storage/backend/backend.ts';
 import type { Machine, RevisionPair } from '../../storage/machine/machine.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
@@ -33,11 +33,9 @@ export class BackendWriter {
   #persisted: Index;
   /** The store's revision at `writtenIndex`. */
   #writtenRevision: number;
-  #deletes: BackendOp[] = [];
-  #deletesUnderWay = false;
   #inProgress: Promise<void> | undefined;
   /** The operations of the unwritten entries. */
-  #appliedOps = 0;
+  #unwrittenOps = 0;
   #unwrittenBytes = 0;
   /** The operations and bytes of the entries in the batches since the last sync. */
   #unsynced = { ops: 0, bytes: 0 };
@@ -104,7 +102,7 @@ export class BackendWriter {
    * entries do not wait for that.
    */
   applied(entryBytes: number, changedKeys: number): void {
-    this.#appliedOps += Math.min(Math.max(1, changedKeys), MEMBER_LIMITS.maxUnsyncedOps);
+    this.#unwrittenOps += Math.min(Math.max(1, changedKeys), MEMBER_LIMITS.maxUnsyncedOps);
     this.#unwrittenBytes += entryBytes;
     this.#startIfWorthIt();
   }
@@ -131,21 +129,6 @@ export class BackendWriter {
   /** Resolves when no replacement of the backend is in progress. */
   async replaced(): Promise<void> {
     await this.#replacing;
-  }
-
-  /**
-   * Queues deletes of superseded revisions after all writes applied so far. Call `waitForCapacity` first. Does nothing
-   * for a packed backend, where space-reclaimer.ts deletes the rows in bulk.
-   */
-  delete(ops: readonly BackendOp[]): void {
-    if (this.#backend.isPacked) return;
-    this.#deletes.push(...ops);
-    this.#startIfWorthIt();
-  }
-
-  /** Whether any queued deletes are not written yet. */
-  get isDeleting(): boolean {
-    return this.#deletes.length > 0 || this.#deletesUnderWay;
   }
 
   /** Resolves when `index` is written. Errors: STOPPED. */
@@ -200,8 +183,7 @@ export class BackendWriter {
     this.#backend = backend;
     this.#machine = machine;
     this.#writtenRevision = machine.revision;
-    this.#deletes = [];
-    this.#appliedOps = 0;
+    this.#unwrittenOps = 0;
     this.#unwrittenBytes = 0;
     this.#unsynced = { ops: 0, bytes: 0 };
     this.#persisted = Math.max(this.#persisted, machine.applied) as Index;
@@ -260,10 +242,6 @@ export class BackendWriter {
     this.#start();
   }
 
-  get #unwrittenOps(): number {
-    return this.#appliedOps + this.#deletes.length;
-  }
-
   /** Starts a batch. During a pause, does so only if enough has accumulated. */
   #startIfWorthIt(): void {
     if (this.#cancelPause === undefined) this.#start();
@@ -296,7 +274,7 @@ export class BackendWriter {
       this.#machine.applied > this.#persisted
     )
       return;
-    if (this.#machine.applied === this.#written.index && this.#deletes.length === 0) return;
+    if (this.#machine.applied === this.#written.index) return;
     this.#inProgress = this.#writeOnce().finally(() => {
       this.#inProgress = undefined;
       this.#pause();
@@ -306,16 +284,13 @@ export class BackendWriter {
   async #writeOnce(): Promise<void> {
     const { clock, onWritten, onFailure } = this.#options;
     const { applied: index, revision } = this.#machine;
-    const ops = [...this.#machine.takeWrites(), ...this.#deletes];
-    this.#deletesUnderWay = this.#deletes.length > 0;
-    this.#deletes = [];
-    const appliedOps = this.#appliedOps;
+    const ops = this.#machine.takeWrites();
+    const appliedOps = this.#unwrittenOps;
     const bytes = this.#unwrittenBytes;
     const startMs = clock.nowMs();
     try {
       await this.#backend.write(ops, { sync: this.#countUnsynced(appliedOps, bytes) });
-      this.#deletesUnderWay = false;
-      this.#appliedOps -= appliedOps;
+      this.#unwrittenOps -= appliedOps;
       this.#unwrittenBytes -= bytes;
       this.#writtenRevision = revision;
       this.#settle(index);

@@ -137,7 +137,7 @@ export class Replica {
     }
   }
 
-  /** Deletes superseded revisions in small steps until none remain. */
+  /** Discards superseded revisions from the index in small steps until none remain. */
   compact(): void {
     if (!this.#compacting && !this.#stopped) void this.#compactAll();
   }
@@ -227,13 +227,10 @@ export class Replica {
     // A compaction's own row is written before any of the deletes that it allows.
     await this.writer.reached(machine.applied);
     for (;;) {
-      await this.writer.waitForCapacity();
       while (this.#paused !== undefined) await this.#paused;
       if (this.#stopped || this.#machine !== machine) return isOwed;
-      const ops = machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys);
-      if (ops === undefined) return isOwed;
+      if (!machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys)) return isOwed;
       isOwed = true;
-      if (ops.length > 0) this.writer.delete(ops);
       await pause(this.#options.clock, MEMBER_LIMITS.compactionPauseMs);
     }
   }

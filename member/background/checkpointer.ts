@@ -100,7 +100,7 @@ export class Checkpointer {
       const { machine, replica } = this.#member;
       const isCurrent =
         this.#saved?.applied === machine.applied && this.#saved.backendNumber === this.#opened.backends.number;
-      const isWritten = replica.writer.writtenIndex === machine.applied && !replica.writer.isDeleting;
+      const isWritten = replica.writer.writtenIndex === machine.applied;
       if (saves && this.#isWorthwhile && isWritten && !isCurrent) await this.#save(MEMBER_LIMITS.checkpointWriteMs);
     });
   }
@@ -147,8 +147,8 @@ export class Checkpointer {
     const { io, replica } = this.#member;
     const { backends, identity } = this.#opened;
     const { machine, backend } = replica.writer;
+    if (backend !== backends.backend) return false;
     const checkpoint = machine.checkpoint();
-    if (checkpoint === undefined || backend !== backends.backend) return false;
     const backendNumber = backends.number;
     const coveredBytes = this.#laterBytes;
     const startMs = io.clock.nowMs();

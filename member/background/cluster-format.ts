@@ -1,7 +1,6 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
-import { commandFormatOf } from '../peers/hello.ts';
 
 export interface ClusterFormatOptions {
   /** The newest command format that this member understands. */
@@ -28,7 +27,7 @@ export class ClusterFormat {
 
   /** Records the format that a member reported. */
   heard(member: bigint, status: { readonly commandFormat: number }): void {
-    this.#known.set(member, commandFormatOf(status));
+    this.#known.set(member, status.commandFormat);
   }
 
   /** Forgets the format of an unreachable member, which may come back with another version. */

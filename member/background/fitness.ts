@@ -25,7 +25,7 @@ export interface FitnessOptions {
   readonly onEvent: (event: MemberEvent) => void;
 }
 
-/** A voter's last response. Older versions send no report. */
+/** A voter's last response. It has no report after a probe has failed. */
 interface Answer {
   readonly sent: ClockReading;
   readonly received: ClockReading;

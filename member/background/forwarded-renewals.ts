@@ -10,8 +10,6 @@ export const UNDECIDED = -1;
 export interface ForwardedRenewalsOptions {
   readonly clock: Clock;
   readonly ask: (member: MemberId, call: PeerQuestion, timeoutMs: number) => Promise<PeerResult>;
-  /** Reports whether the leader supports batched renewals. */
-  readonly takesMany: (leader: MemberId) => boolean;
   /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
 }
@@ -36,14 +34,12 @@ export class ForwardedRenewals {
 
   /** Renews a lease and returns its new TTL, or 0 if it does not exist. Errors: StoreError. */
   async renew(id: bigint, leader: MemberId, untilMs: number): Promise<number> {
-    const { clock, takesMany, ask } = this.#options;
-    if (takesMany(leader)) {
-      const batch = this.#batchFor(leader);
-      batch.untilMs = Math.max(batch.untilMs, untilMs);
-      const at = batch.leases.push({ ID: id }) - 1;
-      const TTL = (await batch.renewed)[at]?.TTL ?? UNDECIDED;
-      if (TTL !== UNDECIDED) return TTL;
-    }
+    const { clock, ask } = this.#options;
+    const batch = this.#batchFor(leader);
+    batch.untilMs = Math.max(batch.untilMs, untilMs);
+    const at = batch.leases.push({ ID: id }) - 1;
+    const TTL = (await batch.renewed)[at]?.TTL ?? UNDECIDED;
+    if (TTL !== UNDECIDED) return TTL;
     const call = { case: 'leaseKeepAlive', leaseKeepAlive: { ID: id } } as const;
     return resultOf(await ask(leader, call, untilMs - clock.nowMs()), 'leaseKeepAlive').leaseKeepAlive.TTL;
   }

@@ -26,8 +26,6 @@ export interface LeaseKeeperOptions {
   /** Resolves once this member is confirmed as leader after the call and has applied the commit index. */
   readonly confirmLeadership: (deadline: Deadline) => Promise<void>;
   readonly ask: (member: MemberId, call: PeerQuestion, timeoutMs: number) => Promise<PeerResult>;
-  /** Reports whether the leader supports batched renewals. */
-  readonly takesMany: (leader: MemberId) => boolean;
   /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
   readonly revoke: (id: bigint) => void;

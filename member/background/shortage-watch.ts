@@ -4,7 +4,6 @@ import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { MEMBER_LIMITS, MEMORY_LIMITS } from '../limits.ts';
 import { secondIndexBytes } from '../memory-shares.ts';
 import type { MemberEvent, MemoryCause, Shortage } from '../observer.ts';
-import type { OlderMembers } from './older-members.ts';
 
 export interface ShortageWatchOptions {
   readonly minFreeDiskBytes: number;
@@ -14,12 +13,8 @@ export interface ShortageWatchOptions {
   readonly machine: () => Pick<Machine, 'size' | 'memory'>;
   /** Returns the memory that the member holds besides its machine. */
   readonly otherBytes: () => number;
-  readonly versions: Pick<OlderMembers, 'use' | 'dataLimitBytes'>;
   readonly onEvent: (event: MemberEvent) => void;
 }
-
-/** The disk, the memory of the state, or the memory that a member of 0.6.0 would need. */
-type Meter = 'disk' | 'state' | 'upgrade';
 
 const ADVICE = {
   keys: 'delete keys and then compact, or raise the memory limit',
@@ -27,16 +22,15 @@ const ADVICE = {
   leases: 'revoke leases, or raise the memory limit',
   auth: 'delete users, roles or permissions, or raise the memory limit',
   connections: 'close connections and watchers, or raise the memory limit',
-  upgrade: 'upgrade, start or remove the members that may run 0.6.0 or earlier, which keep all values in memory',
 } as const satisfies Record<MemoryCause, string>;
 
 /** Measures whether this member is running out of disk space or memory. `SpaceGuard` decides what follows. */
 export class ShortageWatch {
   readonly #options: ShortageWatchOptions;
-  readonly #short = new Set<Meter>();
+  readonly #short = new Set<Shortage>();
   #isMemoryLow = false;
   #nextWarningMs = 0;
-  #leastFreeBytes = 0;
+  #freeMemoryBytes = 0;
   /** The bytes of entries after which the disk is measured again. */
   #diskAllowanceBytes = Number.POSITIVE_INFINITY;
 
@@ -47,7 +41,7 @@ export class ShortageWatch {
   /** The result of the last measurement. */
   get shortage(): Shortage | undefined {
     const [first] = this.#short;
-    return first && resourceOf(first);
+    return first;
   }
 
   get isMemoryLow(): boolean {
@@ -56,41 +50,41 @@ export class ShortageWatch {
 
   /** Whether so much memory is free that writes cannot fill it between two ticks. */
   get isMemoryAmple(): boolean {
-    return this.#leastFreeBytes > MEMORY_LIMITS.ampleBytes && !this.#isMemoryLow;
+    return this.#freeMemoryBytes > MEMORY_LIMITS.ampleBytes && !this.#isMemoryLow;
   }
 
   get isMemoryShort(): boolean {
-    return this.#short.size > (this.#short.has('disk') ? 1 : 0);
+    return this.#short.has('memory');
   }
 
   /** The live data at which memory becomes short, if further keys are like the present ones. Infinite without a limit. */
   get dataLimitBytes(): number {
-    const { budget, machine, versions } = this.#options;
+    const { budget, machine } = this.#options;
     const { liveBytes } = machine().size();
     const memory = machine().memory();
     const keyBytes = memory.keys + secondIndexBytes(memory, liveBytes);
-    const ownBytes = liveBytes === 0 ? Number.POSITIVE_INFINITY : (liveBytes * budget.plan.stateBytes) / keyBytes;
-    return Math.max(1, Math.floor(Math.min(ownBytes, versions.dataLimitBytes)));
+    const limitBytes = liveBytes === 0 ? Number.POSITIVE_INFINITY : (liveBytes * budget.plan.stateBytes) / keyBytes;
+    return Math.max(1, Math.floor(limitBytes));
   }
 
   async measureDisk(): Promise<void> {
     const { freeDiskBytes, minFreeDiskBytes } = this.#options;
     const freeBytes = (await freeDiskBytes().catch(() => undefined)) ?? Number.POSITIVE_INFINITY;
     this.#diskAllowanceBytes = Math.max(0, freeBytes - minFreeDiskBytes) / MEMBER_LIMITS.diskBytesPerEntryByte;
-    this.#update('disk', { freeBytes, minBytes: minFreeDiskBytes });
+    this.#update('disk space', { freeBytes, minBytes: minFreeDiskBytes });
   }
 
   /** Counts the bytes of an applied entry, and reports whether they may have caused a shortage of disk space. */
   wrote(entryBytes: number): boolean {
     this.#diskAllowanceBytes -= entryBytes;
-    return this.#diskAllowanceBytes < 0 && !this.#short.has('disk');
+    return this.#diskAllowanceBytes < 0 && !this.#short.has('disk space');
   }
 
   /** Reports the member's memory to the budget, and checks it. It takes constant time. */
   measureMemory(nowMs: number): void {
-    const { budget, machine, otherBytes, versions } = this.#options;
+    const { budget, machine, otherBytes } = this.#options;
     const { limitBytes, stateBytes, callBytes } = budget.plan;
-    this.#leastFreeBytes = limitBytes;
+    this.#freeMemoryBytes = limitBytes;
     if (!Number.isFinite(limitBytes)) return;
     const memory = machine().memory();
     const { history, leases, auth } = memory;
@@ -99,60 +93,54 @@ export class ShortageWatch {
     // anything above that half counts as state, and leaves less for keys.
     const connections = Math.max(0, budget.used.connections - Math.round(callBytes / 2));
     const keys = memory.keys + secondIndexBytes(memory, machine().size().liveBytes);
-    const isStateLow = this.#check('state', nowMs, {
+    this.#checkMemory(nowMs, {
       neededBytes: keys + history + leases + auth + connections,
       availableBytes: Math.round(stateBytes / (1 - MEMORY_LIMITS.shortShare)),
       cause: causeOf({ keys, history, leases, auth, connections }),
     });
-    this.#isMemoryLow = this.#check('upgrade', nowMs, { ...versions.use, cause: 'upgrade' }) || isStateLow;
   }
 
-  /** Warns if the memory of a meter is low, and reports whether it is. */
-  #check(
-    meter: Meter,
+  /** Warns if memory is low, and begins or ends its shortage. */
+  #checkMemory(
     nowMs: number,
     use: { readonly neededBytes: number; readonly availableBytes: number; readonly cause: MemoryCause },
-  ): boolean {
+  ): void {
     const { lowShare, shortShare, repeatMs } = MEMORY_LIMITS;
     const { neededBytes, availableBytes, cause } = use;
     const freeBytes = availableBytes - neededBytes;
-    this.#leastFreeBytes = Math.min(this.#leastFreeBytes, freeBytes);
-    const isLow = freeBytes < lowShare * availableBytes;
-    if (isLow && nowMs >= this.#nextWarningMs) {
+    this.#freeMemoryBytes = freeBytes;
+    this.#isMemoryLow = freeBytes < lowShare * availableBytes;
+    if (this.#isMemoryLow && nowMs >= this.#nextWarningMs) {
       this.#nextWarningMs = nowMs + repeatMs;
       this.#options.onEvent({ type: 'memoryLow', ...use, advice: ADVICE[cause] });
     }
-    this.#update(meter, { freeBytes, minBytes: shortShare * availableBytes }, cause);
-    return isLow;
+    this.#update('memory', { freeBytes, minBytes: shortShare * availableBytes }, cause);
   }
 
   /**
-   * Begins or ends the shortage of a meter, and reports the change. It begins when less than `minBytes` is free, and
+   * Begins or ends the shortage of a resource, and reports the change. It begins when less than `minBytes` is free, and
    * ends when twice as much is.
    */
   #update(
-    meter: Meter,
+    resource: Shortage,
     { freeBytes, minBytes }: { readonly freeBytes: number; readonly minBytes: number },
     cause?: MemoryCause,
   ): void {
-    const wasShort = this.#short.has(meter);
+    const wasShort = this.#short.has(resource);
     const isShort = freeBytes < (wasShort ? 2 * minBytes : minBytes);
     if (isShort === wasShort) return;
-    const resource = resourceOf(meter);
     if (isShort) {
-      this.#short.add(meter);
+      this.#short.add(resource);
       this.#options.onEvent({ type: 'shortage', resource, freeBytes, ...(cause && { cause, advice: ADVICE[cause] }) });
       return;
     }
-    this.#short.delete(meter);
-    if (meter === 'disk' || !this.isMemoryShort) this.#options.onEvent({ type: 'shortageOver', resource, freeBytes });
+    this.#short.delete(resource);
+    this.#options.onEvent({ type: 'shortageOver', resource, freeBytes });
   }
 }
 
-const resourceOf = (meter: Meter): Shortage => (meter === 'disk' ? 'disk space' : 'memory');
-
 /** Returns the largest part besides the live keys, which users want to keep, unless it is too small to matter. */
-function causeOf(parts: Record<Exclude<MemoryCause, 'upgrade'>, number>): MemoryCause {
+function causeOf(parts: Record<MemoryCause, number>): MemoryCause {
   let cause: keyof typeof parts = 'history';
   for (const other of ['leases', 'auth', 'connections'] as const) if (parts[other] > parts[cause]) cause = other;
   return parts[cause] > MEMORY_LIMITS.shortShare * parts.keys ? cause : 'keys';

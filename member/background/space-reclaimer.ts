@@ -4,7 +4,6 @@ import type { Backend } from '../../storage/backend/backend.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { BackendWriter } from '../apply/backend-writer.ts';
-import { pause } from '../clients/deadline.ts';
 import type { MemberLimits } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { MemberEvent } from '../observer.ts';
@@ -33,7 +32,7 @@ const ADVICE = 'enlarge the volume, or delete more keys and compact again';
  * is being written, and a store that was just emptied is often idle. Reclaiming runs only if the gain justifies
  * rewriting the rest, in pieces, and for a limited fraction of the time. Writes continue meanwhile.
  *
- * In a packed backend the dead rows still exist. They are left out of a copy (`live-copy.ts`), or deleted in place if
+ * After a compaction, the dead rows still exist. They are left out of a copy (`live-copy.ts`), or deleted in place if
  * the backend is small or the disk has no space for a copy (`sweep.ts`).
  */
 export class SpaceReclaimer {
@@ -51,10 +50,7 @@ export class SpaceReclaimer {
     this.#options = options;
   }
 
-  /**
-   * Called when the machine has finished compacting at `revision`. Its deletes are queued for the backend or, in a
-   * packed backend, must be found there.
-   */
+  /** Called when the machine has finished compacting at `revision`. */
   compacted(revision: Revision): void {
     this.#owed = Math.max(this.#owed, revision);
     this.#start();
@@ -62,7 +58,7 @@ export class SpaceReclaimer {
 
   /** Like `compacted`, but resolves when the backend has no dead rows left or the reclaimer is stopped. */
   swept(revision: Revision): Promise<void> {
-    if (this.#stopped || revision === 0 || !this.#options.writer.backend.isPacked) return Promise.resolve();
+    if (this.#stopped || revision === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.#waiting.push(resolve);
       this.#owed = Math.max(this.#owed, revision);
@@ -117,7 +113,7 @@ export class SpaceReclaimer {
   async #sweepIfWorth(revision: Revision, isAskedFor: boolean): Promise<void> {
     const { clock, writer, limits, onEvent } = this.#options;
     const { backend, machine } = writer; // read together, so that they match
-    if (!backend.isPacked || this.#stopped) return;
+    if (this.#stopped) return;
     const to = encodeRevisionKey(revision + 1, 0, false);
     const totalBytes = await backend.storedBytes('revision', { to });
     const isTight = !(await this.#hasRoomToRewrite(backend, to));
@@ -165,7 +161,6 @@ export class SpaceReclaimer {
 
   async #reclaim(revision: Revision): Promise<void> {
     const { clock, writer, onEvent } = this.#options;
-    while (writer.isDeleting && !this.#stopped) await pause(clock, MEMBER_LIMITS.compactionPauseMs);
     if (this.#stopped) return;
     const { backend, machine } = writer;
     const range = { to: encodeRevisionKey(revision + 1, 0, false) };

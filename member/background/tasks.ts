@@ -1,4 +1,5 @@
 import type { Index, MemberId } from '../../base/brand.ts';
+import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import type { PeerMemberStatus } from '../../proto/gen/peer.ts';
@@ -15,14 +16,12 @@ import type { MemberMetrics } from '../metrics.ts';
 import type { MemberEvent, Shortage } from '../observer.ts';
 import { hex } from '../peers/hello.ts';
 import { type Peers, resultOf } from '../peers/peers.ts';
-import type { OpenedMember } from '../start/startup.ts';
 import { walPath } from '../start/wal-place.ts';
 import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
 import { Fitness } from './fitness.ts';
 import { MemoryKeeper } from './memory-keeper.ts';
-import { OlderMembers } from './older-members.ts';
 import { ShortageWatch } from './shortage-watch.ts';
 import { Silence } from './silence.ts';
 import { SpaceGuard } from './space-guard.ts';
@@ -35,7 +34,6 @@ export interface BackgroundOptions {
   readonly raft: Pick<RaftNode, 'commit' | 'logBytesAfter'>;
   readonly disk: DiskWatch;
   readonly peers: Pick<Peers, 'traffic'>;
-  readonly opened: Pick<OpenedMember, 'wasUpgraded'>;
   readonly snapshots: Pick<SnapshotTransfer, 'incomingBytes'>;
   readonly events: { report(event: MemberEvent): void; fence(reason: string): void };
 }
@@ -47,7 +45,6 @@ export interface BackgroundOptions {
 export class BackgroundTasks {
   readonly fitness: Fitness;
   readonly silence: Silence;
-  readonly olderMembers: OlderMembers;
   readonly #context: BackgroundOptions;
   readonly #stalls: StallMeter;
   readonly #member: LocalMember;
@@ -58,8 +55,6 @@ export class BackgroundTasks {
   readonly #format: ClusterFormat;
   readonly #stateCheck: StateCheck;
   readonly #corruptCheck: CorruptCheck | undefined;
-  /** The members whose last response was that of a release after 0.2.0. */
-  readonly #upgraded = new Set<MemberId>();
   #nextProbeMs = 0;
 
   constructor(context: BackgroundOptions) {
@@ -77,10 +72,6 @@ export class BackgroundTasks {
       onChange: (silent) => context.events.report({ type: 'silentPeers', peers: silent.map(hex) }),
     });
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
-    this.olderMembers = new OlderMembers(member, {
-      wasUpgraded: context.opened.wasUpgraded,
-      onEvent: (event) => context.events.report(event),
-    });
     const otherBytes = (): number =>
       context.raft.logBytesAfter(0 as Index) +
       context.snapshots.incomingBytes +
@@ -92,7 +83,6 @@ export class BackgroundTasks {
       budget: member.budget,
       machine: () => member.machine,
       otherBytes,
-      versions: this.olderMembers,
       onEvent: (event) => context.events.report(event),
     });
     this.#memory = new MemoryKeeper({
@@ -120,7 +110,7 @@ export class BackgroundTasks {
       isLeader: () => member.isLeader,
       propose: (body: CommandBody) => member.propose(body, member.deadline()),
     };
-    this.#format = new ClusterFormat({ ...common, format: member.format, others: () => member.otherMembers() });
+    this.#format = new ClusterFormat({ ...common, format: COMMAND_FORMAT, others: () => member.otherMembers() });
     this.#stateCheck = new StateCheck({
       ...common,
       clock: io.clock,
@@ -158,8 +148,6 @@ export class BackgroundTasks {
   /** Called after a batch of entries is applied. */
   applied(): void {
     if (this.#watch.isMemoryAmple) return;
-    // A restored store can exceed the limit of 0.6.0 before the first tick.
-    if (!this.olderMembers.areGone) this.olderMembers.tick();
     this.#memory.sizeCache();
     this.#space.measureMemory();
   }
@@ -169,13 +157,7 @@ export class BackgroundTasks {
     return this.#stalls.stuckMs >= FITNESS_LIMITS.probeMs && !this.fitness.isStalled(this.#member.leader);
   }
 
-  /** Whether all members are known to run a release after 0.2.0. */
-  get isUpgraded(): boolean {
-    return this.#member.otherMembers().every(({ ID }) => this.#upgraded.has(ID));
-  }
-
   tick(): void {
-    this.olderMembers.tick();
     this.#space.tick();
     this.#memory.tick(this.#member.io.clock.nowMs());
     this.#format.tick();
@@ -219,9 +201,6 @@ export class BackgroundTasks {
         .then((status) => {
           metrics.roundTrip(ID, clock.nowMs() - startMs);
           this.#format.heard(ID, status);
-          this.olderMembers.heard(ID, status);
-          // Every release after 0.2.0 reports its fitness.
-          this.#upgraded[status.fitness === undefined ? 'delete' : 'add'](ID);
           this.fitness.heard(ID, { sent, report: status.fitness });
         })
         .catch(() => {

@@ -49,10 +49,6 @@ export interface ProposalsOptions {
   ) => Promise<readonly (Position | undefined)[]>;
   /** Called when client commands are forwarded to the leader. */
   readonly onAsking: () => void;
-  /** Reports whether the leader supports batched proposals. */
-  readonly takesMany: (leader: MemberId) => boolean;
-  /** Reports whether the leader drops proposals that were sent in another term. */
-  readonly checksTerm: (leader: MemberId) => boolean;
   /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
 }
@@ -222,25 +218,24 @@ export class Proposals {
   }
 
   #forwardAll(): void {
-    const { leader, isSelf, takesMany } = this.#options;
+    const { leader, isSelf } = this.#options;
     const outgoing = this.#outgoing.filter((pending) => this.#pending.has(pending));
     this.#outgoing = [];
     const to = leader().id;
     // The leader may have changed since they were queued.
     if (to === NO_MEMBER || isSelf(to)) for (const pending of outgoing) this.#offer(pending);
-    else for (const batch of batchesOf(outgoing, takesMany(to))) this.#forward(batch, to);
+    else for (const batch of batchesOf(outgoing)) this.#forward(batch, to);
   }
 
   #forward(batch: readonly Pending[], to: MemberId): void {
-    const { clock, forward, onAsking, checksTerm } = this.#options;
+    const { clock, forward, onAsking } = this.#options;
     if (batch.some(({ isAsked }) => isAsked)) onAsking();
     const term = this.#options.term();
-    const isBoundToTerm = checksTerm(to);
     let deadlineMs = 0;
     for (const pending of batch) {
       deadlineMs = Math.max(deadlineMs, pending.deadlineMs);
       pending.term = term;
-      pending.isBoundToTerm = isBoundToTerm;
+      pending.isBoundToTerm = true;
     }
     const proposals = batch.map(({ proposal }) => proposal);
     // A command that was retried in a later term meanwhile no longer depends on this response.
@@ -296,8 +291,7 @@ const NO_OPTIONS: ProposeOptions = {};
 const ONCE = { once: true } as const;
 
 /** Splits proposals into messages far below the frame limit. A single proposal may exceed the batch size. */
-function batchesOf(outgoing: readonly Pending[], takesMany: boolean): readonly (readonly Pending[])[] {
-  if (!takesMany) return outgoing.map((pending) => [pending]);
+function batchesOf(outgoing: readonly Pending[]): readonly (readonly Pending[])[] {
   const batches: Pending[][] = [];
   let sizeBytes = Number.POSITIVE_INFINITY;
   for (const pending of outgoing) {

@@ -10,8 +10,7 @@ import type { Proposals } from './proposals.ts';
 
 /**
  * Proposes the writes that must succeed on a full store. Such a command carries a higher quota, and is proposed between
- * commands that clear the NOSPACE alarms and raise them again. Every release applies these in the same way. A new
- * command would stop an older member, and the release of a member that is down cannot be known.
+ * commands that clear the NOSPACE alarms and raise them again.
  *
  * The commands of one turn are adjacent in the log, unless a failure or their size separates them. Other writes still
  * carry the ordinary quota then, and `SpaceGuard` raises a lost automatic alarm again.

@@ -65,7 +65,7 @@ export function lineageToWire({ originMs, beganMs, ...rest }: Lineage, wallMs: n
   return { ...rest, originAgeMs: ageOf(originMs), ageMs: ageOf(beganMs) };
 }
 
-/** Converts a lineage that has arrived at `wallMs`. Releases before 0.7.0 send none. */
+/** Converts a lineage that has arrived at `wallMs`. */
 export function lineageFromWire(wire: PeerLineage | undefined, wallMs: number): Lineage {
   if (wire === undefined) return UNKNOWN_LINEAGE;
   const timeOf = (ageMs: number): number => (ageMs === 0 ? 0 : Math.max(1, Math.floor(wallMs) - ageMs));

@@ -6,15 +6,13 @@ import { beginRestore } from '../../storage/machine/restore.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { IncomingBackend } from '../../storage/snapshots/incoming-backend.ts';
 import type { SnapshotTarget } from '../../storage/snapshots/sink.ts';
-import type { MemberConfig } from '../config.ts';
-import { machineOptions } from '../start/restore-machine.ts';
 
 type Put = Extract<BackendOp, { op: 'put' }>;
 
 /** The large keyspaces, which come last in a snapshot. */
 const LAST_SPACES: readonly Keyspace[] = ['revision', 'auth'];
 
-export interface IncomingStateOptions extends Pick<MemberConfig, 'format'> {
+export interface IncomingStateOptions {
   /** The limit of the new machine's cache. */
   readonly cacheBytes: number;
 }
@@ -28,7 +26,7 @@ export class IncomingState implements SnapshotTarget {
 
   private constructor(backend: IncomingBackend, options: IncomingStateOptions) {
     this.#backend = backend;
-    this.#restore = beginRestore(machineOptions(options));
+    this.#restore = beginRestore();
     this.#restore.limitCache(options.cacheBytes);
   }
 

@@ -21,8 +21,6 @@ export interface SnapshotTransferOptions {
   readonly disk: Disk;
   readonly dir: string;
   readonly clusterId: bigint;
-  /** The member's command format; see MemberConfig. */
-  readonly format: number;
   readonly backends: BackendDirectory;
   readonly replica: Replica;
   /** See IncomingStateOptions. */

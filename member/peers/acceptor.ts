@@ -12,15 +12,7 @@ import {
 import { PEER_LIMITS } from '../limits.ts';
 import { errorToWire, type PeerQuestion, type PeerResult } from './calls.ts';
 import { FrameReader, framed } from './frames.ts';
-import {
-  helloTo,
-  isJoining,
-  isSameCluster,
-  type PeerIdentity,
-  RECEIPT_REVISION,
-  refusalOf,
-  sharedRevision,
-} from './hello.ts';
+import { helloTo, isJoining, isSameCluster, type PeerIdentity, refusalOf, releaseRefusalOf } from './hello.ts';
 
 /** The handlers for a connection that another member opened. */
 export interface AcceptorOptions {
@@ -63,8 +55,6 @@ class Serving {
   readonly #reader = new FrameReader(PEER_LIMITS.maxFrameBytes);
   readonly #cancelTimer: () => void;
   #hello: PeerHello | undefined;
-  /** The protocol revision that both sides understand. */
-  #revision = 0;
   #callsInProgress = 0;
   #nextReceiptMs = 0;
   #ended = false;
@@ -79,8 +69,10 @@ class Serving {
 
   receive(chunk: Uint8Array): void {
     if (this.#ended) return;
-    if (this.#hello !== undefined) this.#options.onReceived(this.#hello.from, chunk.length);
-    if (this.#revision >= RECEIPT_REVISION) this.#sendReceipt();
+    if (this.#hello !== undefined) {
+      this.#options.onReceived(this.#hello.from, chunk.length);
+      this.#sendReceipt();
+    }
     try {
       for (const payload of this.#reader.read(chunk)) {
         if (this.#ended) return;
@@ -101,7 +93,7 @@ class Serving {
     const nowMs = this.#options.clock.nowMs();
     if (nowMs < this.#nextReceiptMs) return;
     this.#nextReceiptMs = nowMs + PEER_LIMITS.receiptMs;
-    this.#connection.write(framed(this.#revision));
+    this.#connection.write(framed());
   }
 
   #onFrame(frame: PeerFrame['frame']): void {
@@ -118,15 +110,15 @@ class Serving {
     const removed = isRemoved(hello.from) && isSameCluster(self, hello);
     const reason = removed ? REMOVED : refusalOf(self, hello);
     this.#cancelTimer();
-    const answer = { ...helloTo(self, hello.from), removed };
-    this.#send({ case: 'hello', hello: answer });
+    // An older release would accept this hello, and reconnect without a backoff.
+    if (releaseRefusalOf(hello) === undefined)
+      this.#send({ case: 'hello', hello: { ...helloTo(self, hello.from), removed } });
     if (reason !== undefined) {
       this.#refuse(reason);
       return;
     }
     this.#hello = hello;
     this.#nextReceiptMs = this.#options.clock.nowMs() + PEER_LIMITS.receiptMs;
-    this.#revision = sharedRevision(answer, hello);
     if (!isJoining(hello)) this.#options.onHello(hello.from, hello.addresses);
   }
 
@@ -169,7 +161,7 @@ class Serving {
   }
 
   #send(frame: NonNullable<PeerFrame['frame']>): void {
-    if (!this.#ended) this.#connection.write(framed(this.#revision, encodePeerFrame({ frame })));
+    if (!this.#ended) this.#connection.write(framed(encodePeerFrame({ frame })));
   }
 
   #refuse(reason: string): void {

@@ -1,17 +1,19 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { Connection } from '../../io/interfaces.ts';
-import { decodePeerFrame, encodePeerFrame } from '../../proto/gen/peer.ts';
+import { decodePeerFrame, encodePeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import type { MemberIo } from '../member-io.ts';
 import { PeerCalls, type PeerQuestion, type PeerResult } from './calls.ts';
 import { FrameReader, framed } from './frames.ts';
-import { helloTo, type PeerIdentity } from './hello.ts';
+import { helloTo, type PeerIdentity, releaseRefusalOf } from './hello.ts';
 
 /** A request-response connection to a peer, for a member that has not joined consensus yet. */
 export class PeerDialog {
   readonly #connection: Connection;
   readonly #calls: PeerCalls;
   #isOpen = true;
+  /** Set if the peer's release is too old. */
+  #refusal: string | undefined;
 
   private constructor(connection: Connection, io: Pick<MemberIo, 'clock'>) {
     this.#connection = connection;
@@ -32,13 +34,14 @@ export class PeerDialog {
       try {
         for (const payload of reader.read(chunk)) {
           const { frame } = decodePeerFrame(payload);
-          if (frame?.case === 'answer') dialog.#calls.answer(frame.answer);
+          if (frame?.case === 'hello') dialog.#greeted(frame.hello);
+          else if (frame?.case === 'answer') dialog.#calls.answer(frame.answer);
         }
       } catch {
         dialog.close(); // malformed data
       }
     });
-    connection.write(framed(0, encodePeerFrame({ frame: { case: 'hello', hello: helloTo(self, to) } })));
+    connection.write(framed(encodePeerFrame({ frame: { case: 'hello', hello: helloTo(self, to) } })));
     return dialog;
   }
 
@@ -56,18 +59,27 @@ export class PeerDialog {
     }
   }
 
-  /** Sends a call. Errors: the peer's error; TIMEOUT, TIMEOUT_CONNECTION_LOST. */
-  ask(question: PeerQuestion, timeoutMs: number): Promise<PeerResult> {
-    return this.#calls.start(question, timeoutMs, (call) => {
-      if (!this.#isOpen) throw new StoreError('TIMEOUT_CONNECTION_LOST', 'the connection was closed');
-      this.#connection.write(framed(0, encodePeerFrame({ frame: { case: 'call', call } })));
-      return true;
-    });
+  /** Sends a call. Errors: the peer's error; TIMEOUT, TIMEOUT_CONNECTION_LOST; UNKNOWN if its release is too old. */
+  async ask(question: PeerQuestion, timeoutMs: number): Promise<PeerResult> {
+    try {
+      return await this.#calls.start(question, timeoutMs, (call) => {
+        if (!this.#isOpen) throw new StoreError('TIMEOUT_CONNECTION_LOST', 'the connection was closed');
+        this.#connection.write(framed(encodePeerFrame({ frame: { case: 'call', call } })));
+        return true;
+      });
+    } catch (error) {
+      throw this.#refusal === undefined ? error : new StoreError('UNKNOWN', this.#refusal);
+    }
   }
 
   close(): void {
     this.#end();
     this.#connection.close();
+  }
+
+  #greeted(hello: PeerHello): void {
+    this.#refusal = releaseRefusalOf(hello);
+    if (this.#refusal !== undefined) this.close();
   }
 
   #end(): void {

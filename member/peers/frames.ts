@@ -4,8 +4,8 @@ import { crc32c } from '../../base/crc32c.ts';
 import { readUint32, writeUint32 } from '../../base/little-endian.ts';
 
 /**
- * The frame header: payload length and checksum, 4 bytes each, little endian. The checksum is CRC-32 if the length's
- * highest bit is set (protocol revision 1 and later), and CRC-32C otherwise.
+ * The frame header: payload length and checksum, 4 bytes each, little endian. The checksum is CRC-32, and the length's
+ * highest bit is set. Without that bit it is CRC-32C, which 0.7.0 uses for hellos and outside a member's links.
  */
 export const FRAME_HEADER_BYTES = 8;
 const IS_CRC32 = 2 ** 31;
@@ -20,20 +20,16 @@ export class FrameError extends Error {
   }
 }
 
-/**
- * Returns the header and payload parts of a frame, to be written in order. `revision` is the protocol revision that the
- * peer understands; 0 is always safe.
- */
-export function framed(revision: number, ...payload: readonly Uint8Array[]): readonly Uint8Array[] {
-  const checksum = revision > 0 ? crc32 : crc32c;
+/** Returns the header and payload parts of a frame, to be written in order. */
+export function framed(...payload: readonly Uint8Array[]): readonly Uint8Array[] {
   const header = allocateBytes(FRAME_HEADER_BYTES);
   let sizeBytes = 0;
   let sum = 0;
   for (const part of payload) {
     sizeBytes += part.length;
-    sum = checksum(part, sum);
+    sum = crc32(part, sum);
   }
-  writeUint32(header, 0, revision > 0 ? sizeBytes + IS_CRC32 : sizeBytes);
+  writeUint32(header, 0, sizeBytes + IS_CRC32);
   writeUint32(header, 4, sum);
   return [header, ...payload];
 }

@@ -1,4 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
+import { PREVIOUS_RELEASE } from '../../base/version.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import type { PeerHello } from '../../proto/gen/peer.ts';
 import { type FoundingRecord, NO_RECORD, NOT_FOUNDED, UNRECORDED } from '../start/founding-record.ts';
@@ -6,14 +7,11 @@ import { type FoundingRecord, NO_RECORD, NOT_FOUNDED, UNRECORDED } from '../star
 /** The peer protocol version. Members with different versions reject each other. */
 export const PEER_PROTOCOL_VERSION = 1;
 
-/**
- * The newest compatible extension that this program supports. Peers use the lower of their revisions (proto/peer.proto,
- * protocol_revision).
- */
-export const PEER_PROTOCOL_REVISION = 4;
+/** The newest compatible extension that this program supports (proto/peer.proto, protocol_revision). */
+const PEER_PROTOCOL_REVISION = 5;
 
-/** From this revision on, the accepting side confirms received bytes with an empty frame. */
-export const RECEIPT_REVISION = 4;
+/** The revision of 0.3.0 to 0.7.0. */
+const PREVIOUS_REVISION = 4;
 
 /** The identity that a member announces when it connects. */
 export interface PeerIdentity {
@@ -35,8 +33,8 @@ export interface PeerIdentity {
 export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
   const { clusterId, memberId: from, serverVersion, commandFormat, addresses } = self;
   const protocolVersion = PEER_PROTOCOL_VERSION;
-  const protocolRevision = revisionOf(self);
-  const incarnation = self.founding === undefined || isOlderVersion(self) ? NOT_FOUNDED : self.founding().incarnation;
+  const protocolRevision = PEER_PROTOCOL_REVISION;
+  const incarnation = self.founding?.().incarnation ?? NOT_FOUNDED;
   return {
     clusterId,
     from,
@@ -50,33 +48,18 @@ export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
     incarnation,
     lineage: undefined,
     quorum: undefined,
-    ...(!isOlderVersion(self) && self.descent?.()),
+    ...self.descent?.(),
   };
 }
 
-/** Reports whether this member emulates a version that predates founding records. */
-export function isOlderVersion({ commandFormat }: { readonly commandFormat: number }): boolean {
-  return commandFormat === FIRST_COMMAND_FORMAT;
-}
-
-/** Returns the protocol revision. A member that emulates the first command format also uses the older protocol. */
-function revisionOf(self: { readonly commandFormat: number }): number {
-  return isOlderVersion(self) ? 0 : PEER_PROTOCOL_REVISION;
-}
-
-/** Returns the protocol revision that both sides understand. */
-export function sharedRevision(own: PeerHello, other: PeerHello): number {
-  return Math.min(own.protocolRevision, other.protocolRevision);
-}
-
 /** Returns the identity of a process that is not a member yet. */
-export function joiningIdentity(serverVersion: string, commandFormat: number = COMMAND_FORMAT): PeerIdentity {
+export function joiningIdentity(serverVersion: string): PeerIdentity {
   return {
     clusterId: 0n,
     memberId: 0n,
     serverVersion,
     addresses: [],
-    commandFormat,
+    commandFormat: COMMAND_FORMAT,
     clusterFormat: () => FIRST_COMMAND_FORMAT,
   };
 }
@@ -86,12 +69,25 @@ export function isJoining(hello: PeerHello): boolean {
   return hello.clusterId === 0n && hello.from === 0n;
 }
 
+/**
+ * Returns the refusal of a sender that is older than the previous release. Of the releases with the previous revision,
+ * only 0.7.0 sends a lineage. A process that is not a running member sends neither that nor addresses in any release.
+ */
+export function releaseRefusalOf({ from, protocolRevision, addresses, lineage }: PeerHello): string | undefined {
+  const hasLineage = lineage !== undefined || addresses.length === 0;
+  if (protocolRevision > PREVIOUS_REVISION || (protocolRevision === PREVIOUS_REVISION && hasLineage)) return undefined;
+  const sender = from === 0n ? 'the peer' : `member ${hex(from)}`;
+  return `${sender} runs a release of Keelson before ${PREVIOUS_RELEASE}, which cannot run beside this one: install ${PREVIOUS_RELEASE} on every member first, and then upgrade`;
+}
+
 /** Returns the reason to reject an incoming hello, if any. */
 export function refusalOf(self: PeerIdentity, hello: PeerHello): string | undefined {
   if (hello.protocolVersion !== PEER_PROTOCOL_VERSION) {
     return `peer protocol version ${hello.protocolVersion}, this member speaks ${PEER_PROTOCOL_VERSION}`;
   }
-  const commandFormat = commandFormatOf(hello);
+  const tooOld = releaseRefusalOf(hello);
+  if (tooOld !== undefined) return tooOld;
+  const { commandFormat } = hello;
   if (commandFormat < self.clusterFormat()) {
     return `it understands commands of format ${commandFormat}, the cluster writes format ${self.clusterFormat()}: upgrade it`;
   }
@@ -112,17 +108,12 @@ export function isSameCluster(self: PeerIdentity, hello: PeerHello): boolean {
 
 /**
  * Reports whether the peer belongs to a different cluster with the same ids. A peer without a founding record does if
- * it is a founder, because a founder would have one. A member that joined while running an older version has none.
+ * it is a founder, because a founder would have one. A member that joined with a release before 0.2.0 has none.
  */
 function isOfOtherFounding({ incarnation, founders }: FoundingRecord, hello: PeerHello): boolean {
   const isUnknown = incarnation === NOT_FOUNDED || incarnation === UNRECORDED || hello.incarnation === NOT_FOUNDED;
   if (isUnknown || hello.incarnation === incarnation) return false;
   return hello.incarnation !== UNRECORDED || founders.has(hello.from as MemberId);
-}
-
-/** Returns the newest command format that the sender understands. Versions without the field understand the first. */
-export function commandFormatOf({ commandFormat }: { readonly commandFormat: number }): number {
-  return Math.max(FIRST_COMMAND_FORMAT, commandFormat);
 }
 
 /** Formats an id as etcd does. */

@@ -6,7 +6,6 @@ import { Ticker } from '../../io/timers.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { FrameReader, framed } from './frames.ts';
-import { RECEIPT_REVISION, sharedRevision } from './hello.ts';
 
 /** The dependencies and callbacks of a link. */
 export interface LinkOptions {
@@ -39,7 +38,6 @@ export class PeerLink {
   #connection: Connection | undefined;
   #open = false;
   #openSinceMs: number | undefined;
-  #revision = 0;
   readonly #backoff = new Backoff({ firstMs: PEER_LIMITS.firstBackoffMs, longestMs: PEER_LIMITS.lastBackoffMs });
   #cancelTimer: () => void = () => undefined;
   #closed = false;
@@ -70,11 +68,6 @@ export class PeerLink {
     return this.#lastFailure;
   }
 
-  /** The revision of the protocol that both sides understand; 0 while the link is not open. */
-  get revision(): number {
-    return this.#revision;
-  }
-
   /** Bytes of frames that were sent or queued, and how many frames were dropped and received. */
   get traffic(): { readonly sentBytes: number; readonly failedSends: number; readonly receivedFrames: number } {
     return { sentBytes: this.#sentBytes, failedSends: this.#failedSends, receivedFrames: this.#receivedFrames };
@@ -93,7 +86,7 @@ export class PeerLink {
     if (!this.#open || this.#connection === undefined) return false;
     // One frame always fits into an empty queue, whatever its size.
     if (this.#queuedBytes > 0 && this.#queuedBytes + sizeBytes > PEER_LIMITS.maxQueuedBytes) return false;
-    const parts = framed(this.#revision, ...payload);
+    const parts = framed(...payload);
     if (!this.#congested) {
       this.#congested = !this.#connection.write(parts);
     } else {
@@ -149,7 +142,7 @@ export class PeerLink {
     });
     connection.onDrain(() => this.#drain());
     connection.onData((chunk) => this.#receive(connection, reader, chunk, startMs));
-    connection.write(framed(0, encodePeerFrame({ frame: { case: 'hello', hello: hello() } })));
+    connection.write(framed(encodePeerFrame({ frame: { case: 'hello', hello: hello() } })));
     this.#cancelTimer = clock.after(PEER_LIMITS.helloTimeoutMs, () =>
       this.#abandon(connection, 'timed out waiting for the hello'),
     );
@@ -183,10 +176,9 @@ export class PeerLink {
     }
     this.#cancelTimer();
     this.#open = true;
-    this.#revision = sharedRevision(this.#options.hello(), frame.hello);
     this.#openSinceMs = this.#options.clock.nowMs();
     this.#backoff.reset();
-    if (this.#revision >= RECEIPT_REVISION) this.#watchSilence(connection);
+    this.#watchSilence(connection);
     this.#options.onOpen({ roundTripMs: this.#openSinceMs - startMs });
   }
 
@@ -237,7 +229,6 @@ export class PeerLink {
     this.#connection = undefined;
     this.#open = false;
     this.#openSinceMs = undefined;
-    this.#revision = 0;
     this.#congested = false;
     this.#queue = [];
     this.#queuedBytes = 0;

@@ -227,11 +227,6 @@ export class Peers {
     for (const [id, { calls }] of this.#peers) if (id !== leader) calls.failLeaderCalls();
   }
 
-  /** Returns the protocol revision shared with a member, or 0 if it is not connected. */
-  revision(member: MemberId): number {
-    return this.#peers.get(member)?.control.revision ?? 0;
-  }
-
   /** Returns when the current connection to a member opened, or undefined if it is not connected. */
   connectedSinceMs(member: MemberId): number | undefined {
     return this.#peers.get(member)?.control.openSinceMs;

@@ -23,7 +23,7 @@ interface Parts {
 
 type Verdict = 'removed' | 'split-off' | 'undecided';
 
-/** The cluster that a peer has forced. Releases before 0.7.0 do not say that they have, so it may also be none. */
+/** The cluster that a peer has forced. It has no ID if the peer has forced none, or did so before 0.7.0 recorded it. */
 interface Fork {
   readonly id: bigint | undefined;
   readonly beganMs: number;

@@ -9,7 +9,7 @@ import type { MemberMetadata } from './metadata.ts';
  * A checkpoint is the index as a file, from which a start continues with the later rows. It is only an optimization: if
  * it is missing, damaged or of another backend, all rows are read. The file has the blocks in native byte order, a JSON
  * table of contents, and a three-word footer: the table's length, its CRC-32, and a magic number. The last block has
- * the keys of the packs. Releases up to 0.6.0 delete the file when they start, so it never outlives their changes.
+ * the keys of the packs.
  */
 
 /** The magic number. It also detects a file written with another byte order. */

@@ -35,6 +35,7 @@ const file = (name: RegExp, role: Role, proof?: RegExp): OwnName => ({
 const LOG = [file(/^[0-9a-f]{16}\.wal$/, 'store', /^KEELWAL\n/), file(/^next\.tmp$/, 'state')];
 const BACKEND: readonly OwnName[] = [
   file(/^CURRENT$/, 'store', /^\d+ [a-z]+\n$/),
+  // 0.7.0 leaves the empty file UPGRADED, which nothing reads.
   file(/^(UPGRADED|DAMAGED)$/, 'state'),
   { type: 'database', name: /^(\d+|incoming|damaged-\d+)$/, role: 'state' },
 ];

@@ -71,7 +71,7 @@ export async function readFounding(disk: Disk, dataDir: string): Promise<Foundin
   return { directory, incarnation, founders, lineage };
 }
 
-/** Durably writes the record. Earlier releases skip the lines that they do not know, if a number follows the name. */
+/** Durably writes the record. A reader skips the lines that it does not know, if a number follows the name. */
 export async function keepFounding(disk: Disk, dataDir: string, record: FoundingRecord): Promise<void> {
   const { directory, incarnation, founders, lineage } = record;
   const lines = [
@@ -90,7 +90,7 @@ export async function keepFounding(disk: Disk, dataDir: string, record: Founding
 export function foundingToWire(record: FoundingRecord, wallMs: number): PeerFounding {
   const { directory, incarnation } = record;
   const lineage = lineageToWire(record.lineage, wallMs);
-  return { directory, incarnation, founders: foundersToWire(record), hasTakenPart: false, lineage };
+  return { directory, incarnation, founders: foundersToWire(record), hasTakenPart: true, lineage };
 }
 
 export function foundersToWire({ founders }: FoundingRecord): PeerFounding['founders'] {

@@ -6,14 +6,7 @@ import type { PeerFounding } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { beginLineage, type Lineage } from '../lineage/lineage.ts';
-import {
-  type FoundingRecord,
-  foundersFromWire,
-  foundingToWire,
-  NOT_FOUNDED,
-  randomId,
-  UNRECORDED,
-} from './founding-record.ts';
+import { type FoundingRecord, foundersFromWire, foundingToWire, NOT_FOUNDED, randomId } from './founding-record.ts';
 
 export interface FoundingOptions {
   readonly clock: Clock;
@@ -45,8 +38,6 @@ export interface FoundingOptions {
 /** The response of a founder that has no data. */
 interface Heard {
   readonly directory: bigint;
-  /** Whether it runs an older version, which founds without asking and records no incarnation. */
-  readonly isOlder: boolean;
   readonly atMs: number;
 }
 
@@ -149,10 +140,9 @@ export class Founding {
   heard(from: MemberId, its: PeerFounding): void {
     if (this.#isSettled) return;
     const { self, clock, founders } = this.#options;
-    const isOlder = its.incarnation === UNRECORDED;
-    if (its.incarnation === NOT_FOUNDED || (isOlder && !its.hasTakenPart)) {
+    if (its.incarnation === NOT_FOUNDED) {
       if (!founders.includes(from)) return;
-      this.#heard.set(from, { directory: its.directory, isOlder, atMs: clock.nowMs() });
+      this.#heard.set(from, { directory: its.directory, atMs: clock.nowMs() });
       this.#conclude();
       return;
     }
@@ -191,9 +181,7 @@ export class Founding {
       this.#reportMissing(missing, nowMs);
       return;
     }
-    if (others.some((member) => this.#heard.get(member)?.isOlder === true)) {
-      void this.#found({ incarnation: UNRECORDED, founders: new Map() });
-    } else if (others.every((member) => self < member)) {
+    if (others.every((member) => self < member)) {
       const directories = founders.map(
         (member) => [member, this.#heard.get(member)?.directory ?? this.#record.directory] as const,
       );

@@ -68,7 +68,7 @@ async function ask(
     ...identity,
     serverVersion: config.serverVersion,
     addresses: [],
-    commandFormat: config.format ?? COMMAND_FORMAT,
+    commandFormat: COMMAND_FORMAT,
     clusterFormat: () => clusterFormat,
   };
   const dialog = await PeerDialog.open(peerAddressOf(url), io, { self, to: member });

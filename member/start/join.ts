@@ -169,21 +169,12 @@ async function askForMembers(address: string, config: MemberConfig, io: MemberIo
   return resultOf(await askOnce(address, question, { config, io }), 'memberList').memberList;
 }
 
-/**
- * Requests the founding record of the cluster being joined. An older version has none. Errors: StoreError,
- * NetworkError.
- */
+/** Requests the founding record of the cluster being joined. Errors: StoreError, NetworkError. */
 async function askForFounding(address: string, config: MemberConfig, io: MemberIo): Promise<FoundingRecord> {
   const question = { case: 'founding', founding: EMPTY_PEER_FOUNDING } as const;
-  try {
-    const { founding } = resultOf(await askOnce(address, question, { config, io }), 'founding');
-    const lineage = lineageFromWire(founding.lineage, io.clock.wallMs());
-    return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding), lineage };
-  } catch (error) {
-    if (error instanceof StoreError && (error.code === 'UNIMPLEMENTED' || error.code === 'MEMBER_NOT_FOUND'))
-      return NO_RECORD;
-    throw error;
-  }
+  const { founding } = resultOf(await askOnce(address, question, { config, io }), 'founding');
+  const lineage = lineageFromWire(founding.lineage, io.clock.wallMs());
+  return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding), lineage };
 }
 
 /** Makes one call over a temporary connection. Errors: StoreError, NetworkError. */
@@ -192,7 +183,7 @@ async function askOnce(
   question: PeerQuestion,
   { config, io }: { readonly config: MemberConfig; readonly io: MemberIo },
 ): Promise<PeerResult> {
-  const self = joiningIdentity(config.serverVersion, config.format);
+  const self = joiningIdentity(config.serverVersion);
   return PeerDialog.askOnce(address, io, { self, question, timeoutMs: PEER_LIMITS.helloTimeoutMs });
 }
 

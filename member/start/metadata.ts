@@ -2,19 +2,9 @@ import type { MemberId } from '../../base/brand.ts';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
-import type { BackendForm } from '../../storage/snapshots/backend-forms.ts';
 
-/** The newest data directory format. */
+/** The data directory format that is written. A directory of an earlier one is converted when it is opened. */
 export const DIRECTORY_FORMAT = 5;
-
-/** The readable formats, each with the backend form that it introduced. The format written is configurable. */
-const FORMATS: ReadonlyMap<number, BackendForm> = new Map([
-  [1, 'plain'],
-  [2, 'checked'],
-  [3, 'ordered'],
-  [4, 'packed'],
-  [DIRECTORY_FORMAT, 'apart'],
-]);
 
 /** The member that a data directory belongs to. It is written to the head of every log segment. */
 export interface MemberMetadata {
@@ -37,36 +27,20 @@ export function decodeMetadata(bytes: Uint8Array): MemberMetadata {
   return { clusterId: BigInt(`0x${clusterId}`), memberId: BigInt(`0x${memberId}`) as MemberId };
 }
 
-/**
- * Returns the format of a data directory, or `newest` for a new one. Errors: CORRUPT if it is newer than `newest`. A
- * version never reads a newer format; to downgrade, remove the member and add it again.
- */
-export async function readFormat(disk: Disk, dataDir: string, newest: number): Promise<number> {
+/** Returns the format of a data directory, or the newest for a new one. Errors: CORRUPT if it is not known. */
+export async function readFormat(disk: Disk, dataDir: string): Promise<number> {
   const path = formatPath(dataDir);
-  if (!(await disk.exists(path))) return newest;
+  if (!(await disk.exists(path))) return DIRECTORY_FORMAT;
   const text = utf8Text(await disk.readFile(path)).trim();
-  const known = [...FORMATS.keys()].filter((format) => format <= newest);
-  const found = known.find((format) => text === `keelson ${format}`);
-  if (found !== undefined) return found;
-  const names = known.map((format) => `keelson ${format}`).join(', ');
-  throw new StoreError('CORRUPT', `${path} says "${text}"; this version reads ${names}: upgrade this member`);
+  for (let format = 1; format <= DIRECTORY_FORMAT; format++) if (text === `keelson ${format}`) return format;
+  const known = `keelson 1 to keelson ${DIRECTORY_FORMAT}`;
+  throw new StoreError('CORRUPT', `${path} says "${text}"; this version reads ${known}: upgrade this member`);
 }
 
-/** Returns the backend form of a new directory in this format. */
-export function formOf(format: number): BackendForm {
-  return FORMATS.get(format) ?? 'apart';
-}
-
-/** Returns the first format that uses this backend form. */
-export function formatWith(form: BackendForm): number {
-  for (const [format, its] of FORMATS) if (its === form) return format;
-  return DIRECTORY_FORMAT;
-}
-
-/** Records the directory's format, after it is created or its backend is upgraded. */
-export async function noteFormat(disk: Disk, dataDir: string, format: number): Promise<void> {
+/** Records the newest format, after the directory is created or its backend is converted. */
+export async function noteFormat(disk: Disk, dataDir: string): Promise<void> {
   const path = formatPath(dataDir);
-  const text = `keelson ${format}\n`;
+  const text = `keelson ${DIRECTORY_FORMAT}\n`;
   if ((await disk.exists(path)) && utf8Text(await disk.readFile(path)) === text) return;
   await disk.writeFileAtomically(path, utf8Bytes(text));
 }

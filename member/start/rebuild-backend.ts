@@ -16,7 +16,7 @@ import { hex, type PeerIdentity } from '../peers/hello.ts';
 import { metaFromWire } from '../peers/message-codec.ts';
 import { resultOf } from '../peers/peers.ts';
 import { discoverCluster } from './join.ts';
-import { DIRECTORY_FORMAT, formOf, type MemberMetadata } from './metadata.ts';
+import type { MemberMetadata } from './metadata.ts';
 
 type Sink = SnapshotSink<IncomingBackend>;
 
@@ -57,13 +57,7 @@ export async function rebuildBackend(
   const { identity, logStart, reason, backendDir } = damaged;
   const sink = new SnapshotSink({
     clusterId: identity.clusterId,
-    begin: () =>
-      BackendDirectory.beginReplacement(
-        io.disk,
-        backendDir,
-        io.backends,
-        formOf(config.directoryFormat ?? DIRECTORY_FORMAT),
-      ),
+    begin: () => BackendDirectory.beginReplacement(backendDir, io.backends),
   });
   const { snapshot, from } = await fetchSnapshot(config, io, { identity, logStart, sink }).catch(
     async (error: unknown) => {
@@ -89,7 +83,7 @@ async function fetchSnapshot(
     ...identity,
     serverVersion: config.serverVersion,
     addresses: [],
-    commandFormat: config.format ?? COMMAND_FORMAT,
+    commandFormat: COMMAND_FORMAT,
     clusterFormat: () => FIRST_COMMAND_FORMAT,
   };
   const reasons: string[] = [];

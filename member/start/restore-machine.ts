@@ -1,9 +1,7 @@
-import { keyBehind } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { type MemoryPlan, planMemory } from '../../io/memory-plan.ts';
 import type { Backend, BackendRow, Keyspace } from '../../storage/backend/backend.ts';
-import { BACKEND_LIMITS } from '../../storage/backend/limits.ts';
-import type { MachineOptions } from '../../storage/machine/create.ts';
+import { piecesOf } from '../../storage/backend/pieces.ts';
 import { type CheckpointOf, type Machine, type MachineRestore, RESTORE_ORDER } from '../../storage/machine/machine.ts';
 import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
@@ -12,10 +10,7 @@ import type { MemberConfig } from '../config.ts';
 import { assertIndexFits, cacheLimitOf } from '../memory-shares.ts';
 import type { FoundCheckpoint } from './checkpoint.ts';
 
-/** Rows read at a time while the machine is rebuilt. */
-const RESTORE_BOUNDS = { limit: 4096, maxBytes: BACKEND_LIMITS.scanBytes } as const;
-
-type Config = Pick<MemberConfig, 'format' | 'valueCacheBytes'>;
+type Config = Pick<MemberConfig, 'valueCacheBytes'>;
 
 /** What a machine was built from. */
 export interface Loaded {
@@ -48,7 +43,7 @@ export async function restoreMachine(
   options: RestoreMachineOptions = {},
 ): Promise<RestoredMachine> {
   const { checkpoint, plan = planMemory(), onBytes } = options;
-  const restore = beginRestore({ ...machineOptions(config), isBulk: checkpoint === undefined });
+  const restore = beginRestore({ isBulk: checkpoint === undefined });
   // The log and the garbage of the start take the other half. The scrubber fills it later.
   const limitCache = (): void => {
     const spareBytes = cacheLimitOf(plan, {}, indexBytesOf(restore.memory()));
@@ -64,7 +59,7 @@ export async function restoreMachine(
       from = encodeRevisionKey(checkpoint.of.revision + 1, 0, false);
     }
     limitCache();
-    for await (const piece of piecesOf(backend, space, from)) {
+    for await (const piece of livePieces(backend, space, from)) {
       const before = bytes;
       for (const { key, value } of piece) {
         restore.row(space, key, value);
@@ -81,8 +76,6 @@ export async function restoreMachine(
 
 /** Restores the blocks, and reports whether they are valid and continue with the backend's rows. */
 function takeCheckpoint(restore: MachineRestore, backend: Backend, { of, blocks, packKeys }: FoundCheckpoint): boolean {
-  // Without packs, each compaction deletes its rows, and a tombstone after the checkpoint may be among them.
-  if (!backend.isPacked && restore.compactRevision > of.revision) return false;
   if (!restore.beginBlocks(of)) return false;
   try {
     for (const block of blocks) restore.block(block);
@@ -100,28 +93,18 @@ export async function forEachRow(
   space: Keyspace,
   visit: (key: Uint8Array, value: Uint8Array) => void,
 ): Promise<void> {
-  for await (const piece of piecesOf(backend, space)) for (const { key, value } of piece) visit(key, value);
+  for await (const piece of livePieces(backend, space)) for (const { key, value } of piece) visit(key, value);
 }
 
-async function* piecesOf(
+async function* livePieces(
   backend: Backend,
   space: Keyspace,
-  start: Uint8Array = new Uint8Array(0),
+  from?: Uint8Array,
 ): AsyncGenerator<readonly BackendRow[], void> {
   const view = backend.view({ isLive: true });
   try {
-    for (let from = start; ; ) {
-      const rows = await view.scan(space, { from, ...RESTORE_BOUNDS });
-      const last = rows.at(-1);
-      if (last === undefined) return;
-      yield rows;
-      from = keyBehind(last.key);
-    }
+    yield* piecesOf(view, space, from);
   } finally {
     await view.close();
   }
-}
-
-export function machineOptions({ format }: Pick<MemberConfig, 'format'>): Pick<MachineOptions, 'format'> {
-  return format === undefined ? {} : { format };
 }

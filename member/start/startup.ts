@@ -12,7 +12,8 @@ import { isFenced } from '../../storage/machine/alarms.ts';
 import { createMachine, newerFormat } from '../../storage/machine/create.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { META, readApplied } from '../../storage/machine/rows.ts';
-import { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
+import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
+import { readBackend } from '../../storage/snapshots/conversion.ts';
 import { WAL_LIMITS } from '../../storage/wal/limits.ts';
 import { createWal, openWal, walExists } from '../../storage/wal/open.ts';
 import type { WalObserver, WalOptions } from '../../storage/wal/segmented-wal.ts';
@@ -22,7 +23,6 @@ import { DamageReports } from '../background/damage-reports.ts';
 import type { MemberConfig } from '../config.ts';
 import { forkLineage } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
-import { isOlderVersion } from '../peers/hello.ts';
 import { loadingMeter } from '../progress.ts';
 import { type FoundCheckpoint, readCheckpoint, removeCheckpoint } from './checkpoint.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
@@ -37,22 +37,21 @@ import {
 import { foundingCluster } from './identity.ts';
 import { initialCheck } from './initial-check.ts';
 import { assertNotRestoredAlone, discoverCluster } from './join.ts';
-import { markPath, recordedDamage } from './marks.ts';
+import { damageMarkPath, recordedDamage } from './marks.ts';
 import {
   DIRECTORY_FORMAT,
   decodeMetadata,
   encodeMetadata,
-  formatWith,
-  formOf,
   type MemberMetadata,
   noteFormat,
   readFormat,
 } from './metadata.ts';
+import { backendPlace, openBackends } from './open-backends.ts';
 import { isDamage, type Rebuilt, rebuildBackend } from './rebuild-backend.ts';
 import { rejoinId } from './rejoin.ts';
 import { assertNotRemoved, MemberRemovedError } from './removed.ts';
 import { clearReplacedFounder } from './replaced-founder.ts';
-import { forEachRow, type Loaded, machineOptions, type RestoredMachine, restoreMachine } from './restore-machine.ts';
+import { forEachRow, type Loaded, type RestoredMachine, restoreMachine } from './restore-machine.ts';
 import { settleWalPlace, walPath } from './wal-place.ts';
 
 /** A member's on-disk state, opened. */
@@ -67,8 +66,6 @@ export interface OpenedMember {
   readonly knownMembers: readonly Member[];
   readonly repairedBytes: number;
   readonly loaded: Loaded;
-  /** Whether an earlier run has found that every member caches values. */
-  readonly wasUpgraded: boolean;
   /** Whether this start founds the cluster. */
   readonly isFounding: boolean;
   readonly founding: FoundingRecord;
@@ -82,18 +79,18 @@ export interface OpenedMember {
  */
 export async function openMember(config: MemberConfig, io: MemberIo, observer: WalObserver): Promise<OpenedMember> {
   const { disk } = io;
-  const format = await readFormat(disk, config.dataDir, formatOf(config));
+  const format = await readFormat(disk, config.dataDir);
   await clearReplacedFounder(config, io);
   await assertNotRemoved(disk, config.dataDir);
   await settleWalPlace(disk, config);
-  if (await walExists(disk, walPath(config))) return reopen(config, io, walOptions(config, io, { format, observer }));
+  if (await walExists(disk, walPath(config))) return reopen(config, io, { format, observer });
   await assertNoLostLog(config, io);
   const rejoining = await rejoinId(disk, config.dataDir);
   if (config.initialClusterState === 'new' && rejoining === undefined) {
     const { clusterId, self: memberId, members } = foundingCluster(config);
     return begin(config, io, {
       identity: { clusterId, memberId },
-      machine: foundingMachine(config, members),
+      machine: foundingMachine(members),
       observer,
       knownMembers: [],
       isFounding: true,
@@ -105,7 +102,7 @@ export async function openMember(config: MemberConfig, io: MemberIo, observer: W
   if (rejoining !== undefined && rejoining !== memberId) throw new MemberRemovedError(config.dataDir);
   return begin(config, io, {
     identity: { clusterId, memberId },
-    machine: createMachine(machineOptions(config)),
+    machine: createMachine(),
     observer,
     knownMembers: members,
     isFounding: false,
@@ -117,7 +114,6 @@ export async function openMember(config: MemberConfig, io: MemberIo, observer: W
  * Returns a founder's record. A start that was interrupted before it created the log made no promises and can resume.
  */
 async function foundersRecord(config: MemberConfig, { disk, random }: MemberIo): Promise<FoundingRecord> {
-  if (isOlder(config)) return NO_RECORD;
   const found = await readFounding(disk, config.dataDir);
   return found?.incarnation === NOT_FOUNDED ? found : newFounding(random);
 }
@@ -132,15 +128,10 @@ async function reopenedFounding(
   { disk }: MemberIo,
   { isUntouched }: { readonly isUntouched: boolean },
 ): Promise<FoundingRecord> {
-  const found = isOlder(config) ? undefined : await readFounding(disk, config.dataDir);
+  const found = await readFounding(disk, config.dataDir);
   if (found === undefined) return NO_RECORD;
   const isOpen = found.incarnation === NOT_FOUNDED || isUntouched;
   return isOpen && found.directory !== 0n ? { ...found, incarnation: NOT_FOUNDED, founders: new Map() } : found;
-}
-
-/** Reports whether this member emulates a version that neither writes nor reads founding records. */
-function isOlder({ format = COMMAND_FORMAT }: MemberConfig): boolean {
-  return isOlderVersion({ commandFormat: format });
 }
 
 /**
@@ -148,30 +139,24 @@ function isOlder({ format = COMMAND_FORMAT }: MemberConfig): boolean {
  * backend, and the member would forget its votes and acknowledgements. Errors: WalError CORRUPT.
  */
 async function assertNoLostLog(config: MemberConfig, io: MemberIo): Promise<void> {
-  const dir = backendPath(config);
-  if (!(await io.disk.exists(`${dir}/CURRENT`))) return;
-  const backends = await openBackends(config, io, { damage: new DamageReports(), keepsForm: true });
-  try {
-    const row = await backends.backend.get('meta', META.applied);
-    const applied = row && readApplied(row);
-    if (applied === undefined || applied.index <= 1) return;
-    const log = walPath(config);
-    const finding = `${log} has no log, and the database in ${dir} has applied ${applied.index} entries: the log is lost. Nothing was changed. Put it back (is its file system mounted?)`;
-    const advice = 'or rebuild this member from the others, under a new id.';
-    throw new WalError('CORRUPT', `${finding}, ${advice}`, { file: log, finding });
-  } finally {
-    await backends.close();
-  }
+  const place = backendPlace(config, io);
+  const row = await readBackend(place, (_, backend) => backend.get('meta', META.applied));
+  const applied = row && readApplied(row);
+  if (applied === undefined || applied.index <= 1) return;
+  const log = walPath(config);
+  const finding = `${log} has no log, and the database in ${place.dir} has applied ${applied.index} entries: the log is lost. Nothing was changed. Put it back (is its file system mounted?)`;
+  const advice = 'or rebuild this member from the others, under a new id.';
+  throw new WalError('CORRUPT', `${finding}, ${advice}`, { file: log, finding });
 }
 
 /**
  * Creates the machine of a new cluster. The founders count as written by entry 1, which is in no log, so a member that
  * joins later must receive a snapshot, which lists them.
  */
-function foundingMachine(config: MemberConfig, members: readonly Member[]): Machine {
+function foundingMachine(members: readonly Member[]): Machine {
   const voters = members.map((member) => member.ID as MemberId);
   const conf: ConfState = { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
-  const machine = createMachine({ ...machineOptions(config), bootstrap: { members, conf } });
+  const machine = createMachine({ bootstrap: { members, conf } });
   machine.apply({ index: 1 as Index, term: 1 as Term, type: 'normal', data: EMPTY_BYTES });
   return machine;
 }
@@ -191,25 +176,34 @@ async function begin(
 ): Promise<OpenedMember> {
   const { identity, machine, observer, knownMembers, isFounding, founding } = start;
   const damage = new DamageReports();
-  await noteFormat(io.disk, config.dataDir, formatOf(config));
-  if (!isOlder(config)) await keepFounding(io.disk, config.dataDir, founding);
-  const backends = await openBackends(config, io, { damage, keepsForm: false });
+  await noteFormat(io.disk, config.dataDir);
+  await keepFounding(io.disk, config.dataDir, founding);
+  const backends = await openBackends(config, io, damage);
   await removeCheckpoint(io.disk, config.dataDir);
   await removeAllRows(backends.backend); // left by an interrupted start
   await backends.backend.write(machine.takeWrites(), { sync: true });
-  const options = walOptions(config, io, { format: formatOf(config), observer });
+  const options = walOptions(config, io, observer);
   const wal = await createWal(io.disk, walPath(config), encodeMetadata(identity), options);
   const raftState = stateOf(machine);
   await wal.append({ hardState: raftState.hardState, snapshot: raftState.snapshot }, { sync: true });
   const loaded = { checkpoint: undefined, rows: 0, bytes: 0 };
-  const rest = { knownMembers, repairedBytes: 0, isFounding, founding, loaded, wasUpgraded: false };
+  const rest = { knownMembers, repairedBytes: 0, isFounding, founding, loaded };
   return { identity, wal, backends, damage, machine, raftState, ...rest };
 }
 
 /** Reopens an existing member. The log, backend and checkpoint are read concurrently, since that is mostly I/O. */
-async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): Promise<OpenedMember> {
+async function reopen(
+  config: MemberConfig,
+  io: MemberIo,
+  { format, observer }: { readonly format: number; readonly observer: WalObserver },
+): Promise<OpenedMember> {
   const opening = beginOpening(config, io);
-  const { wal, content } = await openWal(io.disk, walPath(config), options).catch(async (error: unknown) => {
+  const openLog = async (): ReturnType<typeof openWal> => {
+    // Opening the log writes to it, and a conversion that lacks space must leave the directory unchanged.
+    if (format < DIRECTORY_FORMAT) await opening.backends.catch((error) => isDamage(error) || Promise.reject(error));
+    return openWal(io.disk, walPath(config), walOptions(config, io, observer));
+  };
+  const { wal, content } = await openLog().catch(async (error: unknown) => {
     await opening.checkpoint.catch(() => undefined);
     await opening.backends.then(
       (backends) => backends.close(),
@@ -226,16 +220,14 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
     throw error;
   };
   // Check this only now that the state is verified, because a damaged row could have any value.
-  const { format = COMMAND_FORMAT } = config;
-  if (machine.clusterFormat > format) throw newerFormat(machine.clusterFormat, format);
+  if (machine.clusterFormat > COMMAND_FORMAT) throw newerFormat(machine.clusterFormat);
   const { applied, appliedTerm } = machine;
   if (machine.isMemberRemoved(identity.memberId)) await closeAndThrow(new MemberRemovedError(config.dataDir));
   const knownMembers = machine.members().length > 0 ? [] : await rediscover(config, io, identity).catch(closeAndThrow);
   const isUntouched = hardState.term <= 1 && entries.length === 0 && snapshot.index <= 1;
   const founding = await reopenedFounding(config, io, { isUntouched });
   const isFounding = founding.incarnation === NOT_FOUNDED;
-  const wasUpgraded = await io.disk.exists(markPath(config, 'UPGRADED'));
-  const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding, wasUpgraded };
+  const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding };
   // Only a restored member has keys and an empty log.
   if (isUntouched && machine.applied === 1 && machine.revision > 1)
     await checkRestored(config, io, opened).catch(closeAndThrow);
@@ -275,7 +267,7 @@ async function aloneIfForced(config: MemberConfig, io: MemberIo, opened: OpenedM
   const self = opened.identity.memberId;
   let { founding } = opened;
   const recordFork = async (revision: number): Promise<void> => {
-    if (isOlder(config) || opened.isFounding) return;
+    if (opened.isFounding) return;
     const lineage = forkLineage(founding.lineage, { member: self, revision, wallMs: io.clock.wallMs() });
     founding = { ...founding, lineage };
     await keepFounding(io.disk, config.dataDir, founding);
@@ -301,7 +293,7 @@ interface Opening {
 
 function beginOpening(config: MemberConfig, io: MemberIo): Opening {
   const damage = new DamageReports();
-  const backends = openBackends(config, io, { damage, keepsForm: true });
+  const backends = openBackends(config, io, damage);
   const checkpoint = readCheckpoint(io.disk, config.dataDir, planMemory(io.memoryLimitBytes).budgetBytes);
   // Prevent an unhandled rejection. The caller gets the error when it awaits.
   for (const opened of [backends, checkpoint]) opened.catch(() => undefined);
@@ -318,7 +310,7 @@ async function openState(
   log: { readonly identity: MemberMetadata; readonly logStart: Index; readonly opening: Opening },
 ): Promise<OpenedState> {
   const { identity, logStart } = log;
-  const backendDir = backendPath(config);
+  const backendDir = backendPlace(config, io).dir;
   const asItIs = await restoreState(config, io, log).catch((error: unknown) => {
     if (!isDamage(error)) throw error;
     return error;
@@ -334,7 +326,7 @@ async function openState(
   try {
     await removeCheckpoint(io.disk, config.dataDir);
     const rebuilt = await rebuildBackend(config, io, { ...again, reason, backendDir });
-    await io.disk.removeTree(markPath(config, 'DAMAGED'));
+    await io.disk.removeTree(damageMarkPath(config));
     return { ...(await restoreState(config, io, again)), rebuilt };
   } catch (error) {
     if (asItIs instanceof Error || !isDamage(error)) throw error;
@@ -357,7 +349,7 @@ async function whyNotToTrust(
   if (isAccused(machine, identity.memberId)) return 'a majority of the members has a different state';
   try {
     // An operator who forces a new cluster has chosen this state.
-    if (config.forceNewCluster === true) await io.disk.removeTree(markPath(config, 'DAMAGED'));
+    if (config.forceNewCluster === true) await io.disk.removeTree(damageMarkPath(config));
     const damage = await recordedDamage(io.disk, config);
     if (damage !== undefined) return damage;
     if (config.corruptChecks?.initial !== true || config.forceNewCluster === true) return undefined;
@@ -368,10 +360,7 @@ async function whyNotToTrust(
   }
 }
 
-/**
- * Opens the backend and restores the machine. An older version's directory is left unchanged, which allows a rollback,
- * until the cluster moves to a format that the older version does not know.
- */
+/** Opens the backend and restores the machine. */
 async function restoreState(
   config: MemberConfig,
   io: MemberIo,
@@ -386,11 +375,7 @@ async function restoreState(
     if (machine.applied < logStart) {
       throw new StoreError('CORRUPT', `the backend ends at index ${machine.applied}, the log begins after ${logStart}`);
     }
-    if (backends.form === 'plain' && Math.min(machine.clusterFormat, formatOf(config)) >= CHECKED_FORMAT) {
-      await backends.close();
-      backends = await openBackends(config, io, { damage, keepsForm: false });
-    }
-    if (backends.form !== 'plain') await noteFormat(io.disk, config.dataDir, formatWith(backends.form));
+    await noteFormat(io.disk, config.dataDir);
     return { backends, damage, machine, loaded };
   } catch (error) {
     await backends?.close().catch(() => undefined); // closing a damaged backend may fail too
@@ -446,39 +431,11 @@ async function removeAllRows(backend: Backend): Promise<void> {
   if (deletes.length > 0) await backend.write(deletes);
 }
 
-/** The first data directory format in which rows have checksums. */
-const CHECKED_FORMAT = 2;
-
-function openBackends(
-  config: MemberConfig,
-  io: MemberIo,
-  { damage, keepsForm }: { readonly damage: DamageReports; readonly keepsForm: boolean },
-): Promise<BackendDirectory> {
-  const onDamage = (error: DiskError): void => damage.report(error);
-  const options = { form: formOf(formatOf(config)), onDamage, keepsForm };
-  return BackendDirectory.open(io.disk, backendPath(config), io.backends, options);
-}
-
-/** Returns the configured data directory format. */
-function formatOf({ directoryFormat = DIRECTORY_FORMAT }: MemberConfig): number {
-  return directoryFormat;
-}
-
-function backendPath(config: MemberConfig): string {
-  return `${config.dataDir}/backend`;
-}
-
-/** Returns the WAL options. While a directory can be rolled back (`format` 1), new segments use the older version. */
-function walOptions(
-  { limits }: MemberConfig,
-  { memoryLimitBytes }: MemberIo,
-  { format, observer }: { readonly format: number; readonly observer: WalObserver },
-): WalOptions {
+function walOptions({ limits }: MemberConfig, { memoryLimitBytes }: MemberIo, observer: WalObserver): WalOptions {
   const usualBytes = Math.min(WAL_LIMITS.segmentBytes, planMemory(memoryLimitBytes).logBytes);
   const { walSegmentBytes: segmentBytes = usualBytes, walAllocateStepBytes: allocateStepBytes } = limits ?? {};
   return {
     observer,
-    ...(format < CHECKED_FORMAT && { version: 1 }),
     segmentBytes,
     ...(allocateStepBytes !== undefined && { allocateStepBytes }),
   };

@@ -26,7 +26,7 @@ export function openArchive({ target, keys }: ArchiveSettings, { attempts, write
   const receipt = writer && join(writer.config.dataDir, RECEIPT);
   const io = { clock: nodeClock, random: nodeRandom, attempts, requests: REQUESTS };
   const store = target.type === 'file' ? new FileStore(target.path, receipt, REQUESTS) : new S3Store(target.s3, io);
-  return new Archive(store, { keys, random: nodeRandom, mayCompress: writer && (() => writer.isUpgraded) });
+  return new Archive(store, { keys, random: nodeRandom });
 }
 
 /** Runs a command on an archive. A wrong key and a point outside the archive become usage errors. */

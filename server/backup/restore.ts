@@ -19,9 +19,9 @@ import { nodeDisk } from '../../io/node/disk.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
+import { packedStore } from '../../storage/backend/packed.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
-import { formedStore } from '../../storage/snapshots/backend-forms.ts';
 import { indexValues } from '../archive/current-values.ts';
 import { progressOf, whileWaiting } from '../archive/progress.ts';
 import { restoreConfig } from '../archive/snapshot-restore.ts';
@@ -227,7 +227,7 @@ async function toFile(path: string, fill: Fill): Promise<Restored> {
   if (!existsSync(dirname(path))) throw new UsageError(`--snapshot-file: ${dirname(path)} does not exist`);
   const scratch = await mkdtemp(`${path}.part-`);
   try {
-    const backend = await formedStore(rocksStore(nodeDisk), 'apart', () => undefined).open(join(scratch, 'backend'));
+    const backend = await packedStore(rocksStore(nodeDisk), () => undefined).open(join(scratch, 'backend'));
     try {
       const restored = await fill(backend);
       await writeSnapshot(backend, join(scratch, 'snapshot'));

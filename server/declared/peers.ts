@@ -46,9 +46,8 @@ export function survey(io: PeerIo, members: readonly InitialMember[], caller?: P
           const { peerStatus: status } = resultOf(await ask(io, url, question, DECLARED_LIMITS.askMs), 'peerStatus');
           return { name, url, status, observation: observationOf(status, io.clock.wallMs()) };
         } catch (error) {
-          const isOlder = error instanceof StoreError && error.code === 'UNIMPLEMENTED';
           if (silence === 'stopped') silence = error instanceof ConnectError ? error.silence : 'rejected';
-          failure = isOlder ? 'it runs a release before 0.6.0' : messageOf(error);
+          failure = messageOf(error);
         }
       }
       return { name, url: peerUrls.join(), failure, silence };

@@ -19,7 +19,6 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'wrongClock',
   'memoryLow',
   'memoryBusy',
-  'downgradeNeedsMemory',
   'checkpointFailed',
   'spaceNotReclaimed',
   'slowWrite',

@@ -19,7 +19,7 @@ export type Keyspace = 'revision' | 'lease' | 'meta' | 'member' | 'alarm' | 'aut
  * The order of a database's keyspaces, fixed at creation. Every batch writes a `meta` row. If that row sorts before the
  * revisions (`mixed`) or after them (`revisionsFirst`), table files overlap and compactions rewrite old revisions. With
  * revisions in their own column family (`revisionsApart`), their files never overlap and are moved without rewriting.
- * New databases use `revisionsApart`.
+ * Only that order is written; the others are read for their conversion.
  */
 export type KeyOrder = 'mixed' | 'revisionsFirst' | 'revisionsApart';
 
@@ -54,11 +54,6 @@ export interface BackendView {
  * so the stored writes never have a gap. The caller must not modify a write's bytes until it resolves.
  */
 export interface Backend {
-  /**
-   * Whether revisions are stored in packs (packed.ts). If so, deleting or overwriting a row rewrites its pack, so rows
-   * should be deleted in bulk and in key order.
-   */
-  readonly isPacked: boolean;
   /** The keys of the packs. A caller that knows them from an earlier open may add them. */
   readonly packKeys?: PackKeys;
   /** Writes a batch atomically and in call order. Without `sync`, a power failure may lose a suffix of the writes. */
@@ -112,10 +107,10 @@ export interface BackendRange {
 /** Opens and removes backends by path, so that a snapshot can be loaded beside the backend that it replaces. */
 export interface BackendStore {
   /**
-   * Opens a backend, creating it with the given key order if it does not exist.
+   * Opens a backend, creating it if it does not exist. One of an earlier `order` is opened only for reading.
    * Errors: LOCKED if it is open elsewhere, CORRUPT if it has a different order.
    */
-  open(path: string, order: KeyOrder): Promise<Backend>;
+  open(path: string, order?: KeyOrder): Promise<Backend>;
   /** Removes a closed backend. Does nothing if it does not exist. */
   remove(path: string): Promise<void>;
   /** Durably renames a closed backend. `to` must not exist. Does nothing if `from` does not exist. */

@@ -37,7 +37,6 @@ export function checkedStore(
 }
 
 class CheckedBackend implements Backend {
-  readonly isPacked = false;
   readonly #inner: Backend;
   readonly #path: string;
   readonly #onDamage: (error: DiskError) => void;

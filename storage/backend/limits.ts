@@ -32,8 +32,9 @@ export const BACKEND_LIMITS = {
   removePauseMs: 10,
   /** Table files RocksDB keeps open. */
   maxOpenFiles: 512,
-  /** Bytes to read per call during a full scan. Each call blocks the event loop. */
+  /** Bytes and rows to read per call during a full scan. Each call blocks the event loop. */
   scanBytes: 256 * 1024,
+  scanRows: 4096,
   /** Row counts are exact up to this number and estimated above it. */
   countedRows: 1000,
   /** Longer keys take a slower path through the binding. */

@@ -10,7 +10,6 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
-  KeyOrder,
   Keyspace,
 } from './backend.ts';
 import { DatabaseKeys } from './keyspaces.ts';
@@ -42,11 +41,10 @@ export class MemoryBackends implements BackendStore {
     this.#options = options;
   }
 
-  async open(path: string, order: KeyOrder): Promise<Backend> {
+  async open(path: string): Promise<Backend> {
     await this.#pause(path);
-    const state = this.#states.get(path) ?? new MemoryState(order, this.#options.isVolatile === true);
+    const state = this.#states.get(path) ?? new MemoryState(this.#options.isVolatile === true);
     if (state.holder !== undefined) throw new DiskError('LOCKED', path, 'the backend is open');
-    if (state.order !== order) throw new DiskError('CORRUPT', path, 'the backend has an unexpected keyspace order');
     this.#states.set(path, state);
     const backend = new MemoryBackend(path, state, { ...this.#options, failure: () => this.#failure });
     state.holder = backend;
@@ -114,8 +112,7 @@ export class MemoryBackends implements BackendStore {
 
 /** The contents of one path. Invariant: `rows` equals `durable` with `unsynced` applied in order. */
 class MemoryState {
-  readonly order: KeyOrder;
-  readonly keys: DatabaseKeys;
+  readonly keys = new DatabaseKeys('revisionsApart');
   rows = new OrderedMap<Row>();
   #durable = new Map<string, Row>();
   #unsynced: (readonly BackendOp[])[] = [];
@@ -123,10 +120,8 @@ class MemoryState {
 
   readonly #isVolatile: boolean;
 
-  constructor(order: KeyOrder, isVolatile: boolean) {
+  constructor(isVolatile: boolean) {
     this.#isVolatile = isVolatile;
-    this.order = order;
-    this.keys = new DatabaseKeys(order);
   }
 
   apply(batch: readonly BackendOp[], sync: boolean): void {
@@ -153,7 +148,7 @@ class MemoryState {
   }
 
   copy(): MemoryState {
-    const copy = new MemoryState(this.order, this.#isVolatile);
+    const copy = new MemoryState(this.#isVolatile);
     copy.#durable = new Map(this.#durable);
     copy.loseUnsynced(undefined);
     return copy;
@@ -189,7 +184,6 @@ interface OpenOptions extends MemoryOptions {
 }
 
 class MemoryBackend implements Backend {
-  readonly isPacked = false;
   readonly #path: string;
   readonly #state: MemoryState;
   readonly #options: OpenOptions;

@@ -36,7 +36,6 @@ export function packedStore(store: BackendStore, onDamage: (error: DiskError) =>
 }
 
 class PackedBackend implements Backend {
-  readonly isPacked = true;
   readonly packKeys = new PackKeys();
   readonly #inner: Backend;
   readonly #path: string;

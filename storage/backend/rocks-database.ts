@@ -19,7 +19,7 @@ export interface RocksOptions {
 export interface OpenDatabase {
   /** The column family that holds the revisions. */
   readonly revisions: RocksDatabase;
-  /** The column family of all other keyspaces. It may equal `revisions`; one transaction can write to both. */
+  /** The column family of all other keyspaces. It equals `revisions` in the earlier orders. */
   readonly others: RocksDatabase;
   /** Starts an atomic transaction. With `hasSnapshot`, it reads the state as of its first read. */
   transaction(options: { readonly hasSnapshot: boolean }): Transaction;
@@ -38,7 +38,11 @@ let binding: Promise<Binding> | undefined;
 const OTHERS = 'others';
 
 /** Opens the database in the directory `path`, creating it if necessary. Errors: DiskError. */
-export async function openDatabase(path: string, order: KeyOrder, options: RocksOptions): Promise<OpenDatabase> {
+export async function openDatabase(
+  path: string,
+  order: KeyOrder,
+  options: RocksOptions & { readonly readOnly: boolean },
+): Promise<OpenDatabase> {
   binding ??= loadBinding(options);
   const { RocksDatabase, Store, Transaction } = await binding;
   if (openPaths.has(path)) throw new DiskError('LOCKED', path, 'this process has the database open already');
@@ -47,6 +51,7 @@ export async function openDatabase(path: string, order: KeyOrder, options: Rocks
     const store = new (withLongKeys(Store))(path, {
       keyEncoding: 'binary',
       encoding: false,
+      readOnly: options.readOnly,
       // Skips conflict checks for transactions without a snapshot. There is only one writer.
       pessimistic: true,
       compression: options.compression ? 'lz4' : 'none',

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
 import type { Disk } from '../../io/interfaces.ts';
 import { DiskError } from '../../io/interfaces.ts';
@@ -26,17 +26,20 @@ import { WriteQueue } from './write-queue.ts';
 
 /**
  * Opens the RocksDB database in the directory `path`, creating it if necessary; the parent must exist. A crash or power
- * failure loses only a suffix of the writes since the last sync. `order` is the key order of a new database and must
- * match that of an existing one.
+ * failure loses only a suffix of the writes since the last sync. `order` must match that of an existing database. One
+ * of an earlier order is opened only for reading, which changes none of its files.
  * Errors: DiskError, including LOCKED, and CORRUPT if the order differs.
  */
 export async function openRocksBackend(
   disk: Disk,
   path: string,
-  order: KeyOrder,
+  order: KeyOrder = 'revisionsApart',
   options: RocksOptions = {},
 ): Promise<Backend> {
-  return new RocksBackend(disk, path, await openDatabase(path, order, options), new DatabaseKeys(order));
+  // A crash may have come before the database was created, and only an existing one can be opened for reading.
+  const readOnly = order !== 'revisionsApart' && (await disk.exists(join(path, 'CURRENT')));
+  const open = await openDatabase(path, order, { ...options, readOnly });
+  return new RocksBackend(disk, path, open, new DatabaseKeys(order));
 }
 
 /** Returns a store of RocksDB databases, one per directory. No other process may have them open. */
@@ -53,7 +56,6 @@ export function rocksStore(disk: Disk, options: RocksOptions = {}): BackendStore
 }
 
 class RocksBackend implements Backend {
-  readonly isPacked = false;
   readonly #path: string;
   readonly #open: OpenDatabase;
   readonly #keys: DatabaseKeys;
@@ -223,14 +225,14 @@ class RocksBackend implements Backend {
   }
 
   #batchOf(writes: readonly (readonly BackendOp[])[]): Transaction {
-    const { revisions, others } = this.#open;
+    const { others } = this.#open;
     const batch = this.#open.transaction({ hasSnapshot: false });
     const inBatch = { transaction: batch };
     let key: Buffer | undefined; // reused: the binding copies it, and most keys have the same size
     for (const ops of writes) {
       for (const op of ops) {
         key = this.#keys.of(op.space, op.key, key);
-        if (op.space === 'revision' || revisions === others) {
+        if (op.space === 'revision') {
           if (op.op === 'put') batch.putSync(key, op.value);
           else batch.removeSync(key);
         } else if (op.op === 'put') others.putSync(key, op.value, inBatch);

@@ -44,8 +44,6 @@ import type { StateHashView } from './state-hash.ts';
 export interface MachineOptions {
   /** The initial members of a new cluster, before the first entry. */
   readonly bootstrap?: { readonly members: readonly Member[]; readonly conf: ConfState };
-  /** The newest command format that the machine understands. Defaults to COMMAND_FORMAT. */
-  readonly format?: number;
 }
 
 /** Creates a machine that has applied no entries. */
@@ -60,13 +58,12 @@ export function createMachine(options: MachineOptions = {}): Machine {
     state.membership.conf = conf;
     state.rows.push(confRow(conf));
   }
-  return new ReplicatedMachine(state, options);
+  return new ReplicatedMachine(state);
 }
 
 /** Implements Machine on a State. The methods are documented in `machine.ts`. */
 export class ReplicatedMachine implements Machine {
   readonly #state: State;
-  readonly #format: number;
   /** The command that `needs` decoded, cached for the following `apply` of the same entry. */
   #opened: OpenedCommand | undefined;
   #openedOf: Entry | undefined;
@@ -75,9 +72,8 @@ export class ReplicatedMachine implements Machine {
   #firstRow = 0;
   #isHashed = false;
 
-  constructor(state: State, { format = COMMAND_FORMAT }: Pick<MachineOptions, 'format'>) {
+  constructor(state: State) {
     this.#state = state;
-    this.#format = format;
     this.#state.compaction.allow(state.rows.length === 0 ? state.store.compactRevision : 0);
   }
 
@@ -116,8 +112,7 @@ export class ReplicatedMachine implements Machine {
   needs(entry: Entry, input: EntryInput): readonly Need[] {
     if (entry.type !== 'normal') return NOTHING;
     const state = this.#state;
-    const command =
-      this.#openedOf === entry && this.#opened !== undefined ? this.#opened : openCommand(entry.data, this.#format);
+    const command = this.#openedOf === entry && this.#opened !== undefined ? this.#opened : openCommand(entry.data);
     this.#opened = command;
     this.#openedOf = entry;
     if (command.type !== 'command') return NOTHING;
@@ -193,9 +188,8 @@ export class ReplicatedMachine implements Machine {
     return planHash(this.#state.store, revision);
   }
 
-  compactionStep(maxKeys: number): readonly BackendOp[] | undefined {
-    const keys = this.#state.compaction.step(maxKeys);
-    return keys?.map((key): BackendOp => ({ op: 'delete', space: 'revision', key }));
+  compactionStep(maxKeys: number): boolean {
+    return this.#state.compaction.step(maxKeys);
   }
 
   isWanted(key: Uint8Array, value: Uint8Array): boolean {
@@ -238,9 +232,8 @@ export class ReplicatedMachine implements Machine {
     return refusalOf(this.#state, body, quotaBytes);
   }
 
-  checkpoint(): Checkpoint | undefined {
-    const { store, compaction, applied, appliedTerm } = this.#state;
-    if (compaction.isOwing) return undefined;
+  checkpoint(): Checkpoint {
+    const { store, applied, appliedTerm } = this.#state;
     const { revision, compactRevision } = store;
     return { applied, appliedTerm, revision, compactRevision, blocks: checkpointBlocks(store) };
   }
@@ -285,8 +278,8 @@ export class ReplicatedMachine implements Machine {
     this.#opened = undefined;
     this.#openedOf = undefined;
     const data = entry.type === 'conf' ? (decodeConfChange(entry.data)?.context ?? EMPTY_BYTES) : entry.data;
-    const opened = known ?? openCommand(data, this.#format);
-    if (opened.type === 'newer') throw newerFormat(opened.format, this.#format);
+    const opened = known ?? openCommand(data);
+    if (opened.type === 'newer') throw newerFormat(opened.format);
     return opened;
   }
 
@@ -374,9 +367,9 @@ function notUnderstood(reason: string): Effect {
  * Returns the error for a member that was downgraded after the cluster moved to a newer format. The member must stop:
  * if it skipped the command, as it skips those that no member understands, its state would diverge.
  */
-export function newerFormat(format: number, own: number): StoreError {
+export function newerFormat(format: number): StoreError {
   return new StoreError(
     'UNIMPLEMENTED',
-    `the cluster writes commands of format ${format}, this version understands ${own}: upgrade this member`,
+    `the cluster writes commands of format ${format}, this version understands ${COMMAND_FORMAT}: upgrade this member`,
   );
 }

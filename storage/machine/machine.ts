@@ -167,10 +167,10 @@ export interface Machine {
   hashKv(revision: number): HashKv | { readonly error: StoreError };
 
   /**
-   * Returns about `maxKeys` deletes of revisions that a compaction superseded, or undefined if none remain. An empty
-   * batch means that there is more to examine. The deletes must be written after all previously taken writes.
+   * Discards about `maxKeys` revisions that a compaction superseded from the index. Returns false if there was nothing
+   * to do. The first step after a restore also returns true if the backend has superseded rows.
    */
-  compactionStep(maxKeys: number): readonly BackendOp[] | undefined;
+  compactionStep(maxKeys: number): boolean;
   /**
    * Reports whether this row of the `revision` keyspace is still needed. An unneeded row may be deleted once all
    * earlier unneeded rows are, provided its revision is at or below a compact revision with no steps left. This ensures
@@ -195,8 +195,8 @@ export interface Machine {
   /** Returns the NO_SPACE or CORRUPT error that the command would get now under `quotaBytes` (0: unlimited), if any. */
   refusal(body: CommandBody, quotaBytes: number): StoreError | undefined;
 
-  /** Returns a checkpoint, or undefined while a restored machine still has compacted rows to delete. */
-  checkpoint(): Checkpoint | undefined;
+  /** Returns a checkpoint of the index. */
+  checkpoint(): Checkpoint;
 
   /** Sets the memory for values, and evicts what exceeds it. A new machine has no limit. */
   limitCache(limitBytes: number): void;

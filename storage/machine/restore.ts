@@ -16,27 +16,25 @@ import { CheckpointRestore } from '../mvcc/checkpoint-restore.ts';
 import { type RestoreOptions, StoreRestore } from '../mvcc/restore.ts';
 import { readUint64 } from '../mvcc/revision-key.ts';
 import { restoreAuthRow } from './auth-rows.ts';
-import { type MachineOptions, ReplicatedMachine } from './create.ts';
+import { ReplicatedMachine } from './create.ts';
 import { type CheckpointOf, type Machine, type MachineRestore, RESTORE_ORDER } from './machine.ts';
 import { type MachineMemory, memoryOf } from './memory-size.ts';
 import { META, readApplied, removedIdOf } from './rows.ts';
 import { State } from './state.ts';
 
 /** Starts building a machine from rows. Entries that the backend lacks are then replayed from the log. */
-export function beginRestore(options: MachineOptions & RestoreOptions = {}): MachineRestore {
+export function beginRestore(options: RestoreOptions = {}): MachineRestore {
   return new Restore(options);
 }
 
 class Restore implements MachineRestore {
   readonly #state = new State();
   #revisions: StoreRestore;
-  readonly #options: MachineOptions;
   #stage = 0;
   #blocks: CheckpointRestore | undefined;
 
-  constructor(options: MachineOptions & RestoreOptions) {
+  constructor(options: RestoreOptions) {
     this.#revisions = new StoreRestore(this.#state.store, options);
-    this.#options = options;
   }
 
   row(space: Keyspace, key: Uint8Array, value: Uint8Array): void {
@@ -81,8 +79,8 @@ class Restore implements MachineRestore {
 
   finish(): Machine {
     this.#assertWhole();
-    this.#state.compaction.owe(this.#revisions.finish());
-    return new ReplicatedMachine(this.#state, this.#options);
+    if (this.#revisions.finish().hasDeadRows) this.#state.compaction.foundDeadRows();
+    return new ReplicatedMachine(this.#state);
   }
 
   #assertWhole(): void {

@@ -1,21 +1,20 @@
 import { byteStringAt } from '../../base/bytes.ts';
 import { type KeyId, NO_KEY } from './key-records.ts';
 import { parseKeyValue } from './key-value.ts';
-import { decodeRevisionKey, encodeRevisionKey } from './revision-key.ts';
+import { decodeRevisionKey } from './revision-key.ts';
 import type { RevisionList, RevisionLists } from './revision-lists.ts';
-import { RowQueue } from './row-queue.ts';
 import type { Store } from './store.ts';
 
 /**
  * Discards superseded revisions incrementally. For every key, the newest revision at or below the compact revision is
  * kept. A tombstone is kept only at the compact revision itself, so that a watcher that starts there still sees it
- * (etcd >= 3.5.16). A key's revisions are deleted oldest first, so no key reappears whichever prefix of the deletes
- * survives a crash.
+ * (etcd >= 3.5.16). It changes only the index. The rows stay in the backend until a sweep finds that they are no
+ * longer wanted (`isWanted`).
  */
 export class Compaction {
   readonly #store: Store;
-  /** Superseded rows found while loading the state. */
-  #owed = new RowQueue();
+  /** Whether the state was just loaded from rows of which some are superseded. */
+  #hasDeadRows = false;
   /** The newest compact revision that was handed to the backend. Rows may be deleted only up to it. */
   #allowed = 0;
   /** The position of the next change to examine. */
@@ -25,22 +24,17 @@ export class Compaction {
     this.#store = store;
   }
 
-  /** Queues for deletion the row keys that a loaded state no longer needs. */
-  owe(keys: RowQueue): void {
-    this.#owed = keys;
+  /** Makes the next step report work, so that its caller reclaims the superseded rows of a loaded state. */
+  foundDeadRows(): void {
+    this.#hasDeadRows = true;
   }
 
-  /** Whether all compacted revisions are gone from memory and all their deletes have been returned. */
+  /** Whether all compacted revisions are gone from memory. */
   get isDone(): boolean {
-    return this.#owed.isEmpty && !this.#pending();
+    return !this.#pending();
   }
 
-  /** Whether deletes are pending that the index no longer implies. */
-  get isOwing(): boolean {
-    return !this.#owed.isEmpty;
-  }
-
-  /** Called once the compact revision has been handed to the backend, so that deletes can be written after it. */
+  /** Called once the compact revision has been handed to the backend, so that rows can be deleted after it. */
   allow(revision: number): void {
     if (revision <= this.#allowed) return;
     this.#allowed = revision;
@@ -48,21 +42,17 @@ export class Compaction {
     this.#next = this.#store.changes.first;
   }
 
-  /** Returns row keys to delete after about `maxKeys` keys or rows of work, or undefined if nothing is pending. */
-  step(maxKeys: number): readonly Uint8Array[] | undefined {
-    if (!this.#owed.isEmpty) return this.#owed.take(maxKeys);
+  /** Examines or discards about `maxKeys` keys or revisions. Returns false if nothing was pending. */
+  step(maxKeys: number): boolean {
     const { changes } = this.#store;
+    const hadDeadRows = this.#hasDeadRows;
+    this.#hasDeadRows = false;
     this.#next = Math.max(this.#next, changes.first);
-    if (!this.#pending()) return undefined;
-    const rows: Uint8Array[] = [];
-    let visited = 0;
-    while (this.#pending() && visited + rows.length < maxKeys) {
-      visited++;
-      if (this.#trim(changes.key(this.#next), rows, maxKeys)) this.#next++;
-    }
+    if (!this.#pending()) return hadDeadRows;
+    for (let work = 0; this.#pending() && work < maxKeys; work++) work += this.#trim(changes.key(this.#next++));
     // Keep the changes at the compact revision itself for watchers that start there.
     changes.dropBefore(Math.min(this.#next, changes.positionOf(this.#allowed)));
-    return rows;
+    return true;
   }
 
   #pending(): boolean {
@@ -71,31 +61,27 @@ export class Compaction {
   }
 
   /**
-   * Discards a key's superseded revisions. Returns false if it stopped at `maxRows` with more left. The id may have
-   * been freed at an earlier change and reused, which is harmless because only superseded revisions are discarded.
+   * Discards a key's superseded revisions. Returns their number. The id may have been freed at an earlier change and
+   * reused, which is harmless because only superseded revisions are discarded.
    */
-  #trim(id: KeyId, rows: Uint8Array[], maxRows: number): boolean {
+  #trim(id: KeyId): number {
     const { keys } = this.#store;
     const { records, lists } = keys;
     const list = records.older(id);
     const length = lists.length(list);
-    if (length === 0) return true;
+    if (length === 0) return 0;
     const exists = records.exists(id);
     const isSuperseded = exists && records.modRevision(id) <= this.#allowed;
-    const keepFrom = isSuperseded ? length : firstKept(lists, list, this.#allowed);
-    const dropped = Math.min(keepFrom, Math.max(0, maxRows - rows.length));
-    for (let i = 0; i < dropped; i++) {
-      rows.push(encodeRevisionKey(lists.main(list, i), lists.sub(list, i), lists.isTombstone(list, i)));
-    }
+    const dropped = isSuperseded ? length : firstKept(lists, list, this.#allowed);
     if (dropped === length && !exists) keys.forget(id);
     else records.setOlder(id, lists.withoutFirst(list, dropped));
-    return dropped === keepFrom;
+    return dropped;
   }
 }
 
 /**
- * Reports whether the store still needs a backend row. Where single-row deletes are expensive, a row can remain long
- * after compaction has dropped it from memory. Rows that the store does not recognize are kept.
+ * Reports whether the store still needs a backend row. A row can remain long after compaction has dropped it from
+ * memory. Rows that the store does not recognize are kept.
  */
 export function isWanted({ keys }: Store, key: Uint8Array, value: Uint8Array): boolean {
   const at = decodeRevisionKey(key);

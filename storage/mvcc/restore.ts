@@ -5,7 +5,6 @@ import { type KeyId, NO_KEY } from './key-records.ts';
 import { type KeyValueFields, parseKeyValue } from './key-value.ts';
 import { decodeRevisionKey } from './revision-key.ts';
 import { NO_REVISIONS } from './revision-lists.ts';
-import { RowQueue } from './row-queue.ts';
 import type { Store } from './store.ts';
 
 export interface RestoreOptions {
@@ -23,8 +22,7 @@ export interface RestoreOptions {
 export class StoreRestore {
   readonly #store: Store;
   readonly #index: KeyIndex;
-  /** The keys of rows that are already compacted. */
-  readonly #owed = new RowQueue();
+  #hasDeadRows = false;
   #previousMain: number;
   #previousSub = -1;
 
@@ -55,11 +53,11 @@ export class StoreRestore {
     return this.#index instanceof KeyLoader ? this.#index.count : 0;
   }
 
-  /** Returns the keys of the rows that compaction must still delete. */
-  finish(): RowQueue {
+  /** Completes the store, and reports whether some of its rows are already compacted. */
+  finish(): { readonly hasDeadRows: boolean } {
     if (this.#index instanceof KeyLoader) this.#index.finish();
     this.#store.revision = Math.max(this.#store.revision, this.#store.compactRevision);
-    return this.#owed;
+    return { hasDeadRows: this.#hasDeadRows };
   }
 
   #follows(main: number, sub: number): boolean {
@@ -78,7 +76,7 @@ export class StoreRestore {
     else if (id === NO_KEY) id = this.#index.create(key);
     else this.#index.recreate(key, id);
     keys.records.setNewest(id, fields.createRevision, main, sub, fields.version);
-    this.#owe(id, main);
+    this.#dropCompacted(id, main);
     store.link(key, id, fields.lease);
     store.largestBytes = Math.max(store.largestBytes, bytes.length);
     if (slabs.usedBytes + bytes.length > slabs.limitBytes) slabs.placeUncached(id, bytes.length);
@@ -91,10 +89,10 @@ export class StoreRestore {
     const { keys } = store;
     const { records, lists } = keys;
     const id = this.#dead(key);
-    this.#owe(id, main);
+    this.#dropCompacted(id, main);
     if (main < store.compactRevision) {
       this.#index.forget(id);
-      this.#owed.push(main, sub, true);
+      this.#hasDeadRows = true;
       return;
     }
     records.setOlder(id, lists.appended(records.older(id), main, sub, true));
@@ -115,14 +113,13 @@ export class StoreRestore {
     return id;
   }
 
-  /** Queues a key's older revisions for deletion if the change at `main` is at or below the compact revision. */
-  #owe(id: KeyId, main: number): void {
+  /** Discards a key's older revisions if the change at `main` is at or below the compact revision. */
+  #dropCompacted(id: KeyId, main: number): void {
     const { compactRevision, keys } = this.#store;
     const { records, lists } = keys;
     if (main > compactRevision) return;
     const older = records.older(id);
-    for (let i = 0; i < lists.length(older); i++)
-      this.#owed.push(lists.main(older, i), lists.sub(older, i), lists.isTombstone(older, i));
+    this.#hasDeadRows ||= lists.length(older) > 0;
     lists.drop(older);
     records.setOlder(id, NO_REVISIONS);
   }

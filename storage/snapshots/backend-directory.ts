@@ -1,44 +1,26 @@
 import { join } from 'node:path';
-import { EMPTY_BYTES, keyBehind, utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
-import type { Backend, BackendOp, BackendStore } from '../backend/backend.ts';
-import { KEYSPACES } from '../backend/keyspaces.ts';
-import { type BackendForm, FORMS, type FormedStore, formedStore } from './backend-forms.ts';
+import type { Backend, BackendStore } from '../backend/backend.ts';
+import { packedStore } from '../backend/packed.ts';
+import { type ConversionOptions, convertBackend } from './conversion.ts';
 import { IncomingBackend } from './incoming-backend.ts';
+import { backendPath, pointerPath, readPointer, writePointer } from './pointer.ts';
 
-const CURRENT_NAME = 'CURRENT';
-
-/** The contents of `CURRENT`: the number and form of the current backend. */
-interface Pointer {
-  readonly number: number;
-  readonly form: BackendForm;
-}
-
-const POINTER = /^([1-9]\d{0,14})( checked| ordered| packed| apart)?\n?$/;
-
-/** Rows copied at a time when a backend is upgraded. */
-const COPY_ROWS = { limit: 4096, maxBytes: 1024 * 1024 } as const;
-
-export interface BackendDirectoryOptions {
-  /** The form of a new or upgraded backend. Defaults to the newest. */
-  readonly form?: BackendForm;
+export interface BackendDirectoryOptions extends ConversionOptions {
   /** Called when a read detects corruption. */
   readonly onDamage?: (error: DiskError) => void;
-  /** Leaves a backend without checksums unchanged, so that an older version can still open it. */
-  readonly keepsForm?: boolean;
 }
 
 /**
  * The directory that holds the backend. Backends are numbered, and `CURRENT` names the current one. A snapshot is
  * loaded next to it, gets the next number, and becomes current with one atomic write of `CURRENT`, so a crash at any
- * step leaves either the whole old state or the whole new one. The other backend is removed at the next start. A
- * backend without checksums is upgraded by the same kind of copy when it is opened, unless `keepsForm` is set. One with
- * checksums keeps its form.
+ * step leaves either the whole old state or the whole new one. The other backend is removed at the next start.
  */
 export class BackendDirectory {
   readonly #disk: Disk;
   readonly #dir: string;
-  readonly #store: FormedStore;
+  readonly #store: BackendStore;
   #number: number;
   #backend: Backend;
   /** The copy of the current backend that is being filled. */
@@ -49,48 +31,42 @@ export class BackendDirectory {
   #retired: Promise<void> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
   #isClosed = false;
-  /** The form of the current backend and of its replacements. */
-  readonly form: BackendForm;
 
-  private constructor(disk: Disk, dir: string, store: FormedStore, current: Pointer & { readonly backend: Backend }) {
+  private constructor(
+    disk: Disk,
+    dir: string,
+    store: BackendStore,
+    current: { readonly number: number; readonly backend: Backend },
+  ) {
     this.#disk = disk;
     this.#dir = dir;
     this.#store = store;
     this.#number = current.number;
-    this.form = current.form;
     this.#backend = current.backend;
   }
 
   /**
-   * Opens the current backend, creating an empty one in a new directory.
-   * Errors: DiskError; CORRUPT if the backend or `CURRENT` is damaged.
+   * Opens the current backend, creating an empty one in a new directory. One of an earlier form is converted first.
+   * Errors: DiskError; CORRUPT if the backend or `CURRENT` is damaged; NO_SPACE if a conversion does not fit.
    */
   static async open(
     disk: Disk,
     dir: string,
     store: BackendStore,
-    { form = 'apart', onDamage = () => undefined, keepsForm = false }: BackendDirectoryOptions = {},
+    { onDamage = () => undefined, ...conversion }: BackendDirectoryOptions = {},
   ): Promise<BackendDirectory> {
     await disk.makeDirectory(dir);
-    const found = await readPointer(disk, dir);
-    const stays = found !== undefined && (found.form !== 'plain' || keepsForm);
-    const stores = (of: BackendForm): FormedStore => formedStore(store, of, onDamage);
-    let pointer = found ?? (await writePointer(disk, dir, { number: 1, form }));
+    const pointer = (await readPointer(disk, dir)) ?? (await writePointer(disk, dir, 1));
     // A process killed during an install may have left a pointer that is not durable yet. Sync it before removing the
     // backend that it no longer names.
     await disk.syncDirectory(dir);
-    if (pointer.number > 1) await store.remove(pathOf(dir, pointer.number - 1));
-    await store.remove(pathOf(dir, pointer.number + 1));
+    if (pointer.number > 1) await store.remove(backendPath(dir, pointer.number - 1));
+    await store.remove(backendPath(dir, pointer.number + 1));
     await IncomingBackend.remove(dir, store);
-    if (!stays && pointer.form !== form) {
-      const former = pointer;
-      await copyRows(disk, dir, { from: stores(former.form), to: stores(form), number: former.number });
-      pointer = await writePointer(disk, dir, { number: former.number + 1, form });
-      await store.remove(pathOf(dir, former.number));
-    }
-    const formed = stores(pointer.form);
-    const backend = await formed.open(pathOf(dir, pointer.number));
-    return new BackendDirectory(disk, dir, formed, { ...pointer, backend });
+    const { number } =
+      pointer.form === 'apart' ? pointer : await convertBackend({ disk, dir, store }, { ...conversion, pointer });
+    const packed = packedStore(store, onDamage);
+    return new BackendDirectory(disk, dir, packed, { number, backend: await packed.open(backendPath(dir, number)) });
   }
 
   /**
@@ -102,28 +78,18 @@ export class BackendDirectory {
     const names = await disk.list(dir);
     const aside = join(dir, `damaged-${1 + names.filter((name) => name.startsWith('damaged-')).length}`);
     if (pointer !== undefined) {
-      await store.rename(pathOf(dir, pointer.number), aside);
+      await store.rename(backendPath(dir, pointer.number), aside);
       // RocksDB may reject the path of a database that it failed to close until this process exits.
-      await writePointer(disk, dir, { number: pointer.number + 1, form: pointer.form });
-    } else if (await disk.exists(join(dir, CURRENT_NAME))) await disk.remove(join(dir, CURRENT_NAME));
+      await writePointer(disk, dir, pointer.number + 1);
+    } else if (await disk.exists(pointerPath(dir))) await disk.remove(pointerPath(dir));
     return aside;
   }
 
-  /**
-   * Creates an empty backend for a snapshot that will replace a damaged one (`replaceDamaged`). `form` is as for
-   * `open`.
-   */
-  static async beginReplacement(
-    disk: Disk,
-    dir: string,
-    store: BackendStore,
-    form: BackendForm,
-  ): Promise<IncomingBackend> {
-    const found = await readPointer(disk, dir).catch(() => undefined);
-    const kept = found === undefined || found.form === 'plain' ? form : found.form;
+  /** Creates an empty backend for a snapshot that will replace a damaged one (`replaceDamaged`). */
+  static beginReplacement(dir: string, store: BackendStore): Promise<IncomingBackend> {
     return IncomingBackend.open(
       dir,
-      formedStore(store, kept, () => undefined),
+      packedStore(store, () => undefined),
     );
   }
 
@@ -136,8 +102,8 @@ export class BackendDirectory {
   ): Promise<string> {
     const aside = await BackendDirectory.setAside(disk, dir, store);
     const number = (await readPointer(disk, dir))?.number ?? 1;
-    await writePointer(disk, dir, { number, form: incoming.form });
-    await incoming.moveTo(pathOf(dir, number));
+    await writePointer(disk, dir, number);
+    await incoming.moveTo(backendPath(dir, number));
     return aside;
   }
 
@@ -167,7 +133,7 @@ export class BackendDirectory {
       await this.#abandon(this.#copy);
       await this.#endFormer();
       const number = this.#number + 1;
-      const path = pathOf(this.#dir, number);
+      const path = backendPath(this.#dir, number);
       await incoming.moveTo(path);
       const next = await this.#store.open(path);
       next.packKeys?.load(incoming.packKeys?.save() ?? EMPTY_BYTES);
@@ -189,7 +155,7 @@ export class BackendDirectory {
   beginCopy(): Promise<Backend | undefined> {
     return this.#serially(async () => {
       if (this.#former !== undefined || this.#isClosed) return undefined;
-      const path = pathOf(this.#dir, this.#number + 1);
+      const path = backendPath(this.#dir, this.#number + 1);
       await this.#store.remove(path);
       this.#copy = await this.#store.open(path);
       return this.#copy;
@@ -209,7 +175,7 @@ export class BackendDirectory {
       const former = { backend: this.#backend, number: this.#number };
       const number = former.number + 1;
       try {
-        await writePointer(this.#disk, this.#dir, { number, form: this.form });
+        await writePointer(this.#disk, this.#dir, number);
       } catch (error) {
         const found = await readPointer(this.#disk, this.#dir).catch(() => undefined);
         if (found?.number !== former.number)
@@ -265,7 +231,7 @@ export class BackendDirectory {
     this.#copy = undefined;
     await copy.close().catch(() => undefined);
     // Otherwise beginCopy removes it.
-    await this.#store.remove(pathOf(this.#dir, this.#number + 1)).catch(() => undefined);
+    await this.#store.remove(backendPath(this.#dir, this.#number + 1)).catch(() => undefined);
   }
 
   /** Serializes operations, because a snapshot and a copy use the same next number. */
@@ -280,7 +246,7 @@ export class BackendDirectory {
     try {
       await backend.unread();
       await backend.close();
-      await this.#store.remove(pathOf(this.#dir, number));
+      await this.#store.remove(backendPath(this.#dir, number));
     } catch {}
   }
 
@@ -293,58 +259,10 @@ export class BackendDirectory {
 
   async #point(number: number, next: Backend): Promise<void> {
     try {
-      await writePointer(this.#disk, this.#dir, { number, form: this.form });
+      await writePointer(this.#disk, this.#dir, number);
     } catch (error) {
       await next.close();
       throw error;
     }
   }
-}
-
-/** Reads `CURRENT`, or returns undefined in a new directory. Errors: DiskError CORRUPT. */
-async function readPointer(disk: Disk, dir: string): Promise<Pointer | undefined> {
-  const path = join(dir, CURRENT_NAME);
-  if (!(await disk.exists(path))) return undefined;
-  const match = POINTER.exec(utf8Text(await disk.readFile(path)));
-  if (match === null) throw new DiskError('CORRUPT', path, 'this file should hold a number');
-  const form = FORMS.find((name) => match[2] === ` ${name}`) ?? 'plain';
-  return { number: Number(match[1]), form };
-}
-
-async function writePointer(disk: Disk, dir: string, pointer: Pointer): Promise<Pointer> {
-  const text = `${pointer.number}${pointer.form === 'plain' ? '' : ` ${pointer.form}`}\n`;
-  await disk.writeFileAtomically(join(dir, CURRENT_NAME), utf8Bytes(text));
-  return pointer;
-}
-
-/** Durably copies every row of a backend into the one with the next number. */
-async function copyRows(
-  disk: Disk,
-  dir: string,
-  { from, to, number }: { readonly from: FormedStore; readonly to: FormedStore; readonly number: number },
-): Promise<void> {
-  const source = await from.open(pathOf(dir, number));
-  const target = await to.open(pathOf(dir, number + 1));
-  const view = source.view();
-  try {
-    for (const space of KEYSPACES) {
-      for (let start: Uint8Array = new Uint8Array(0); ; ) {
-        const rows = await view.scan(space, { from: start, ...COPY_ROWS });
-        const last = rows.at(-1);
-        if (last === undefined) break;
-        await target.write(rows.map(({ key, value }): BackendOp => ({ op: 'put', space, key, value })));
-        start = keyBehind(last.key);
-      }
-    }
-    await target.sync();
-    await disk.syncDirectory(dir);
-  } finally {
-    await view.close();
-    await target.close();
-    await source.close();
-  }
-}
-
-function pathOf(dir: string, number: number): string {
-  return join(dir, String(number));
 }

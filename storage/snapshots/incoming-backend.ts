@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import type { Backend, BackendOp } from '../backend/backend.ts';
-import type { BackendForm, FormedStore } from './backend-forms.ts';
+import type { Backend, BackendOp, BackendStore } from '../backend/backend.ts';
 import type { SnapshotTarget } from './sink.ts';
 
 const INCOMING_NAME = 'incoming';
@@ -10,25 +9,23 @@ const INCOMING_NAME = 'incoming';
  * most one. Leftovers from a crash are removed when the directory is opened.
  */
 export class IncomingBackend implements SnapshotTarget {
-  readonly form: BackendForm;
-  readonly #store: FormedStore;
+  readonly #store: BackendStore;
   readonly #path: string;
   readonly #backend: Backend;
 
-  private constructor(store: FormedStore, path: string, backend: Backend) {
-    this.form = store.form;
+  private constructor(store: BackendStore, path: string, backend: Backend) {
     this.#store = store;
     this.#path = path;
     this.#backend = backend;
   }
 
-  static async open(dir: string, store: FormedStore): Promise<IncomingBackend> {
+  static async open(dir: string, store: BackendStore): Promise<IncomingBackend> {
     await IncomingBackend.remove(dir, store);
     const path = join(dir, INCOMING_NAME);
     return new IncomingBackend(store, path, await store.open(path));
   }
 
-  static remove(dir: string, store: Pick<FormedStore, 'remove'>): Promise<void> {
+  static remove(dir: string, store: Pick<BackendStore, 'remove'>): Promise<void> {
     return store.remove(join(dir, INCOMING_NAME));
   }
 

@@ -14,4 +14,7 @@ export const SNAPSHOT_LIMITS = {
   scanRows: 4096,
   /** Members named in a snapshot's configuration; a cluster has a handful. */
   maxMembers: 1024,
+  /** A conversion needs this multiple of the rows' size in free space, and the spare bytes for RocksDB's own files. */
+  conversionSpaceFactor: 1.2,
+  conversionSpareBytes: 16 * 1024 * 1024,
 } as const;

@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import type { Disk, DiskFile, WriteOptions } from '../../io/interfaces.ts';
 import { encodeFrame, sizeOfFrame } from './frame.ts';
-import { encodePrologue, PROLOGUE_BYTES, type Prologue, segmentName } from './prologue.ts';
+import { encodePrologue, PROLOGUE_BYTES, type Prologue, segmentName, WAL_FORMAT_VERSION } from './prologue.ts';
 import type { WalRecords } from './records.ts';
 
 /** The file that becomes the next segment. It is never read, so its contents after a crash do not matter. */
@@ -16,8 +16,6 @@ export const SEAL_BYTES = sizeOfFrame({ seal: true });
 export interface SegmentOptions {
   readonly segmentBytes: number;
   readonly allocateStepBytes: number;
-  /** The format version of new segments. */
-  readonly version: number;
   readonly scratch: Scratch;
 }
 
@@ -51,14 +49,19 @@ export async function prepareSegmentFile(disk: Disk, directory: string, options:
  */
 export function successorOf(
   prologue: Prologue,
-  end: { readonly version: number; readonly endBytes: number; readonly lastIndex: number },
+  end: { readonly endBytes: number; readonly lastIndex: number },
 ): Prologue {
   const history = Buffer.alloc(24);
   history.writeUInt32LE(prologue.salt, 0);
   history.writeUInt32LE(end.endBytes, 4);
   history.writeBigUInt64LE(BigInt(prologue.sequence), 8);
   history.writeBigUInt64LE(BigInt(end.lastIndex), 16);
-  return { version: end.version, sequence: prologue.sequence + 1, salt: crc32c(history), lastIndex: end.lastIndex };
+  return {
+    version: WAL_FORMAT_VERSION,
+    sequence: prologue.sequence + 1,
+    salt: crc32c(history),
+    lastIndex: end.lastIndex,
+  };
 }
 
 /**

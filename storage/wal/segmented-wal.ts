@@ -6,7 +6,7 @@ import type { Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
 import { sizeOfFrame } from './frame.ts';
 import { WAL_LIMITS } from './limits.ts';
 import { LogTail } from './log-tail.ts';
-import { segmentName, WAL_FORMAT_VERSION } from './prologue.ts';
+import { segmentName } from './prologue.ts';
 import { sizeOfRecords, type WalRecords } from './records.ts';
 import {
   prepareSegmentFile,
@@ -23,8 +23,6 @@ import { WalError } from './wal-error.ts';
 export interface WalOptions {
   readonly segmentBytes?: number;
   readonly allocateStepBytes?: number;
-  /** The format version of new segments; defaults to the newest. Older programs cannot read newer versions. */
-  readonly version?: number;
   /** Called after each durable write or fdatasync with its duration and the number of appends that it covered. */
   readonly observer?: WalObserver;
 }
@@ -263,8 +261,7 @@ export class SegmentedWal implements Wal {
     await old.write([{ seal: true }]);
     await this.#sync(0);
     const file = await this.#takeNext();
-    const { version } = this.#options;
-    const prologue = successorOf(old.prologue, { version, endBytes: old.endBytes, lastIndex: this.#lastIndex });
+    const prologue = successorOf(old.prologue, { endBytes: old.endBytes, lastIndex: this.#lastIndex });
     const head = { metadata: this.#metadata, snapshot: this.#snapshot, hardState: this.#hardState };
     this.#segment = await startSegment(this.#disk, this.#directory, file, { prologue, head, options: this.#options });
     this.#isFresh = true;
@@ -348,6 +345,5 @@ function syncsOf(batch: readonly Pending[]): number {
 export function segmentOptions(options: WalOptions): SegmentOptions {
   const segmentBytes = options.segmentBytes ?? WAL_LIMITS.segmentBytes;
   const allocateStepBytes = Math.min(options.allocateStepBytes ?? WAL_LIMITS.allocateStepBytes, segmentBytes);
-  const { version = WAL_FORMAT_VERSION } = options;
-  return { segmentBytes, allocateStepBytes, version, scratch: new Scratch() };
+  return { segmentBytes, allocateStepBytes, scratch: new Scratch() };
 }

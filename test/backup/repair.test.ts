@@ -3,7 +3,6 @@ import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
-import { Archive } from '../../backup/archive.ts';
 import { newestFiles } from '../../backup/files.ts';
 import { type ArchiveKey, archiveKey } from '../../backup/format/keys.ts';
 import { planRestore } from '../../backup/read/plan.ts';
@@ -12,7 +11,6 @@ import { verifyArchive } from '../../backup/read/verify.ts';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver, type ArchiverOptions } from '../../backup/write/archiver.ts';
-import { nodeRandom } from '../../io/node/random.ts';
 import { until } from '../kit/wait.ts';
 import { putOf } from '../kit/writers.ts';
 import { destroyClusters, type RealCluster, runningCluster } from '../member/kit.ts';
@@ -131,22 +129,6 @@ test('with a retention, the leader deletes what the newest base makes needless',
   await archiver.takeBase();
   await until(async () => (await store.list('00000001/base/')).length === 1);
   await assert.rejects(stateAt(archiveOn(store, [OLD]), { type: 'revision', revision: 2 }), { code: 'OUT_OF_RANGE' });
-  await awaitRestore(store, [OLD], '2');
-});
-
-test('objects are not compressed while a member may run 0.2.0', async (t) => {
-  const store = new MemoryStore();
-  let isUpgraded = false;
-  const archive = new Archive(store, { keys: [OLD], random: nodeRandom, mayCompress: () => isUpgraded });
-  const { put } = follow(t, await runningCluster(1), { archive });
-  const formats = (): readonly number[] => [
-    ...new Set([...store.objects.values()].map((each) => each.readUInt16LE(8))),
-  ];
-  await put('1');
-  assert.deepEqual(formats(), [2]);
-  isUpgraded = true;
-  await put('2');
-  assert.deepEqual(formats(), [2, 3]);
   await awaitRestore(store, [OLD], '2');
 });
 

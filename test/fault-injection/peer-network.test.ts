@@ -46,7 +46,7 @@ async function scene(): Promise<{ network: PeerNetwork; b: Listener; a: Socket; 
     { clusterId: 9n, memberId: 1n, serverVersion: '3.6.0', addresses: [], commandFormat: 1, clusterFormat: () => 1 },
     2n,
   );
-  const parts = framed(0, encodePeerFrame({ frame: { case: 'hello', hello } }));
+  const parts = framed(encodePeerFrame({ frame: { case: 'hello', hello } }));
   const helloBytes = Buffer.concat(parts);
   a.write(helloBytes);
   await eventually('the hello arrives', () => b.heard.length === helloBytes.length, {

@@ -44,7 +44,7 @@ class World {
   }
 
   static async open(): Promise<World> {
-    const world = new World(await new MemoryBackends().open('/db', 'revisionsFirst'));
+    const world = new World(await new MemoryBackends().open('/db'));
     await world.put(1); // after a long idle period, the write starts immediately
     assert.equal(world.batches.length, 1);
     return world;
@@ -76,9 +76,6 @@ class World {
 /** Resolves when all work that needs no time is done. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 
-const deletes = (count: number): BackendOp[] =>
-  Array.from({ length: count }, (): BackendOp => ({ op: 'delete', space: 'revision', key: new Uint8Array(16) }));
-
 test('a reported batch counts as written, so the log is shortened by the last batch too', async () => {
   const world = await World.open();
   await world.put(3);
@@ -98,7 +95,7 @@ test('a few writes are batched for the whole pause', async () => {
   assert.equal(world.batches.length, 2);
 });
 
-test('many are batched for the minimum pause, writes and deletes alike', async () => {
+test('many are batched for the minimum pause', async () => {
   const world = await World.open();
   await world.put(backendBatchOps);
   world.clock.pass(backendLeastPauseMs - 1);
@@ -108,8 +105,7 @@ test('many are batched for the minimum pause, writes and deletes alike', async (
   await world.put(1);
   assert.equal(world.batches.length, 2);
   world.clock.pass(backendLeastPauseMs);
-  world.writer.delete(deletes(backendBatchOps));
-  await settled();
+  await world.put(backendBatchOps);
   assert.equal(world.batches.length, 3);
 });
 
@@ -120,14 +116,14 @@ test('a caller that waits for a write is not delayed', async () => {
   assert.equal(world.batches.length, 2);
 });
 
-test('the writer is full while too many deletes are pending, and accepts more once they are written', async () => {
+test('the writer is full while too many writes are pending, and accepts more once they are written', async () => {
   const world = await World.open();
   world.hold();
   await world.put(1);
   const first = world.writer.reached(world.machine.applied);
   await settled();
   assert.equal(world.batches.length, 2, 'it is under way');
-  world.writer.delete(deletes(maxUnwrittenOps));
+  await world.put(maxUnwrittenOps);
   await world.put(1);
   assert.equal(world.writer.isFull, true);
   let hasRoom = false;

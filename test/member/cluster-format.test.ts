@@ -1,62 +1,36 @@
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
+import type { MemberId } from '../../base/brand.ts';
 import { ClusterFormat } from '../../member/background/cluster-format.ts';
-import { COMMAND_FORMAT } from '../../proto/command.ts';
-import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { until } from '../kit/wait.ts';
-import { destroyClusters, RealCluster, untilCalled } from './kit.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
+import type { Machine } from '../../storage/machine/machine.ts';
 
-after(destroyClusters);
+/** The formats that two peers report to a member of format 4, in a cluster of format 2. 0 is a failed probe. */
+const CASES = [
+  ['all understand a newer one', true, [[4], [4]], 4],
+  ['the lowest counts', true, [[3], [5]], 3],
+  ['the own format is the most', true, [[5], [5]], 4],
+  ['a peer is not upgraded', true, [[4], [2]], undefined],
+  ['a peer has not responded', true, [[4], []], undefined],
+  ['a peer may return with another version', true, [[4], [4, 0]], undefined],
+  ['this member does not lead', false, [[4], [4]], undefined],
+] as const;
 
-const TIMEOUT = { timeout: 60_000 };
-
-test(
-  'members of two versions run side by side; the format is raised when the last one is upgraded',
-  TIMEOUT,
-  async (t) => {
-    const cluster = await RealCluster.create(3, { limits: { stateHashMs: 50 } });
-    t.after(() => cluster.destroy());
-    cluster.formats.set('m3', 1);
-    await cluster.start();
-    await cluster.leader();
-    const put = (name: string, key: string) => cluster.client(name).put({ ...EMPTY_PUT_REQUEST, key });
-    // The leader has heard both peers and decided. A proposal would precede these puts in the log.
-    await untilCalled(ClusterFormat.prototype, 'heard', 2);
-    await untilCalled(ClusterFormat.prototype, 'tick', 1);
-    for (const name of cluster.names) await put(name, name);
-    for (const name of cluster.names) assert.equal(cluster.member(name).machine.clusterFormat, 1);
-    const { applied } = cluster.member('m1').machine;
-
-    await cluster.kill('m3');
-    cluster.formats.delete('m3');
-    await cluster.start('m3');
-    await until(() => cluster.names.every((name) => cluster.member(name).machine.clusterFormat === COMMAND_FORMAT));
-    for (const name of cluster.names) await put(name, `${name} again`);
-    const decided = (name: string) => cluster.member(name).machine.stateHash.decided;
-    await until(() => cluster.names.every((name) => decided(name) !== undefined));
-    assert.ok(cluster.member('m3').machine.applied > applied);
-    assert.equal(new Set(cluster.names.map(decided)).size, 1);
-    for (const name of cluster.names) assert.equal(cluster.member(name).fenced, undefined);
-  },
-);
-
-test('a member that does not support the format of the cluster is rejected by the others', TIMEOUT, async (t) => {
-  const cluster = await RealCluster.create(3);
-  t.after(() => cluster.destroy());
-  await cluster.start();
-  await until(() => cluster.names.every((name) => cluster.member(name).machine.clusterFormat === COMMAND_FORMAT));
-  const [host] = cluster.names;
-  const client = cluster.client(host ?? '');
-  const joining = { name: 'm4', peerUrls: ['http://127.0.0.1:1'] };
-  await until(() =>
-    client.memberAdd({ peerURLs: joining.peerUrls, isLearner: true }).then(
-      () => true,
-      () => undefined,
-    ),
-  );
-  cluster.add(joining);
-  cluster.formats.set('m4', 1);
-  await assert.rejects(cluster.start('m4'), /connection|closed|no member list/i);
-  const refused = cluster.names.slice(0, 3).flatMap((name) => cluster.events.get(name) ?? []);
-  assert.ok(refused.some((event) => event.type === 'refused' && /the cluster writes format 2/.test(event.reason)));
-});
+for (const [name, isLeader, reports, expected] of CASES)
+  test(`the cluster's format ${expected === undefined ? 'stays' : `rises to ${expected}`} if ${name}`, () => {
+    const proposed: CommandBody[] = [];
+    const format = new ClusterFormat({
+      format: 4,
+      machine: () => ({ clusterFormat: 2 }) as Machine,
+      isLeader: () => isLeader,
+      others: () => reports.map((_, i) => ({ ID: BigInt(i) as MemberId })),
+      propose: async (body) => proposed.push(body),
+    });
+    for (const [peer, formats] of reports.entries())
+      for (const commandFormat of formats)
+        if (commandFormat === 0) format.lost(BigInt(peer));
+        else format.heard(BigInt(peer), { commandFormat });
+    format.tick();
+    format.tick();
+    assert.deepEqual(proposed, expected ? [{ case: 'clusterFormat', clusterFormat: { format: expected } }] : []);
+  });

@@ -207,9 +207,8 @@ async function alter(
 ): Promise<void> {
   await cluster.member(name).stop();
   cluster.members.delete(name);
-  const options = { onDamage: () => undefined, keepsForm: true };
   const dir = `${cluster.config(name).dataDir}/backend`;
-  const directory = await BackendDirectory.open(nodeDisk, dir, rocksStore(nodeDisk), options);
+  const directory = await BackendDirectory.open(nodeDisk, dir, rocksStore(nodeDisk));
   const view = directory.backend.view();
   const rows = await view.scan('revision', { limit: 1000, maxBytes: 1e9 });
   await view.close();

@@ -10,13 +10,13 @@ interface Conditions {
   readonly rates?: readonly number[];
   readonly offsetsMs?: readonly number[];
   readonly roundTripMs?: () => number;
-  readonly old?: readonly number[];
+  readonly unheard?: readonly number[];
   readonly avoiding?: readonly number[];
 }
 
 /** Runs rounds of probes. Returns the successive leaders and the clock faults at the end. */
 async function run(conditions: Conditions, rounds = 100): Promise<string> {
-  const { stallMs, rates, offsetsMs, roundTripMs, old, avoiding } = conditions;
+  const { stallMs, rates, offsetsMs, roundTripMs, unheard, avoiding } = conditions;
   const voters = [0n, 1n, 2n] as MemberId[];
   let [nowMs, leader, leaders] = [0, 0, '0'];
   const members = voters.map(
@@ -38,7 +38,7 @@ async function run(conditions: Conditions, rounds = 100): Promise<string> {
   for (let round = 0; round < rounds; round++) {
     nowMs += 1000;
     const probes = members.map((own, i) => ({ own, sent: own.startRound(stallMs?.(i, { leader, round }) ?? 0) }));
-    const reports = members.map((member, i) => (old?.includes(i) ? undefined : member.report()));
+    const reports = members.map((member, i) => (unheard?.includes(i) ? undefined : member.report()));
     nowMs += roundTripMs?.() ?? 1;
     for (const { own, sent } of probes)
       for (const [i, id] of voters.entries()) if (members[i] !== own) own.heard(id, { sent, report: reports[i] });
@@ -56,7 +56,7 @@ const BUSY: Conditions = { stallMs: (member, { leader }) => (member === leader ?
 
 const CASES: readonly (readonly [string, Conditions, string])[] = [
   ['a slow leader hands over', DEGRADED, '01'],
-  ['not to an older version', { ...DEGRADED, old: [1] }, '02'],
+  ['not to a member without a report', { ...DEGRADED, unheard: [1] }, '02'],
   ['not to members that avoid leading', { ...DEGRADED, avoiding: [1, 2] }, '0'],
   ['not for rare stalls', { stallMs: (member, { round }) => (member === 0 && round % 5 === 0 ? 900 : 0) }, '0'],
   ['not if all are slow', { stallMs: () => 2000 * prng.unit() ** 3 }, '0'],
@@ -64,7 +64,7 @@ const CASES: readonly (readonly [string, Conditions, string])[] = [
   ['a fast clock hands over', { rates: [2, 1, 1] }, '01, 0 fast'],
   ['a slow clock hands over', { rates: [0.5, 1, 1] }, '01, 0 slow'],
   ["a follower's clock is no verdict on the leader", { rates: [1, 0.5, 1] }, '0, 1 slow'],
-  ['one witness is not enough', { rates: [1, 0.5, 1], old: [2] }, '0'],
+  ['one witness is not enough', { rates: [1, 0.5, 1], unheard: [2] }, '0'],
   ['a wrong date does not matter to the store', { offsetsMs: [60_000, 0, -60_000] }, '0, 0 ahead, 2 behind'],
   ['the median date is never far off', { offsetsMs: [61_000, 0, -61_000] }, '0, 0 far ahead, 2 far behind'],
   ['delays do not look like a wrong clock', { roundTripMs: () => 30_000 * prng.unit() }, '0'],

@@ -14,7 +14,7 @@ const LEADER = 2n as MemberId;
 const RUN_OUT = 7n;
 
 /** Returns renewals with a leader that returns the id as the TTL, and the requests that the leader received. */
-function renewals(options: { readonly takesMany: boolean; readonly fails?: boolean }) {
+function renewals(options: { readonly fails?: boolean } = {}) {
   const asked: PeerQuestion[] = [];
   const timeouts: number[] = [];
   const ask = async (_leader: MemberId, call: PeerQuestion, timeoutMs: number): Promise<PeerResult> => {
@@ -31,7 +31,7 @@ function renewals(options: { readonly takesMany: boolean; readonly fails?: boole
     return { case: 'leaseRenewals', leaseRenewals: { leases } };
   };
   const clock = new HandClock();
-  const forwarded = new ForwardedRenewals({ clock, ask, takesMany: () => options.takesMany, soon: setImmediate });
+  const forwarded = new ForwardedRenewals({ clock, ask, soon: setImmediate });
   return {
     renew: (ids: readonly bigint[]) => Promise.all(ids.map((id) => forwarded.renew(id, LEADER, clock.nowMs() + 1000))),
     renewWithin: (leftMs: number) => forwarded.renew(5n, LEADER, clock.nowMs() + leftMs),
@@ -41,39 +41,33 @@ function renewals(options: { readonly takesMany: boolean; readonly fails?: boole
 }
 
 test('renewals of one turn go to the leader together, and each gets its own response', async () => {
-  const { renew, sizes } = renewals({ takesMany: true });
+  const { renew, sizes } = renewals();
   assert.deepEqual(await renew([5n, 3n, 9n]), [5, 3, 9]);
   assert.deepEqual(await renew([4n]), [4]);
   assert.deepEqual(sizes(), [3, 1]);
 });
 
 test('an expired lease that still exists is renewed alone, and delays no other', async () => {
-  const { renew, sizes } = renewals({ takesMany: true });
+  const { renew, sizes } = renewals();
   assert.deepEqual(await renew([5n, RUN_OUT]), [5, 0]);
   assert.deepEqual(sizes(), [2, 'alone']);
 });
 
 test('a client with a short deadline does not shorten those of others', async () => {
-  const { renewWithin, timeouts } = renewals({ takesMany: true });
+  const { renewWithin, timeouts } = renewals();
   await Promise.all([renewWithin(5), renewWithin(1000), renewWithin(10)]);
   assert.deepEqual(timeouts, [1000]);
 });
 
-test('a leader of an older version gets renewals one by one', async () => {
-  const { renew, sizes } = renewals({ takesMany: false });
-  await renew([5n, 3n]);
-  assert.deepEqual(sizes(), ['alone', 'alone']);
-});
-
 test('the number of renewals in a message is bounded', async () => {
-  const { renew, sizes } = renewals({ takesMany: true });
+  const { renew, sizes } = renewals();
   const ids = Array.from({ length: MEMBER_LIMITS.maxRenewalsPerCall + 1 }, (_, i) => BigInt(i + 100));
   assert.deepEqual(await renew(ids), ids.map(Number));
   assert.deepEqual(sizes(), [MEMBER_LIMITS.maxRenewalsPerCall, 1]);
 });
 
 test('renewals that were sent together fail together', async () => {
-  const { renew } = renewals({ takesMany: true, fails: true });
+  const { renew } = renewals({ fails: true });
   const outcomes = await Promise.allSettled([renew([1n]), renew([2n])]);
   assert.deepEqual(
     outcomes.map(({ status }) => status),

@@ -17,7 +17,6 @@ import type { InitialMember, MemberConfig } from '../../member/config.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import type { MemberEvent } from '../../member/observer.ts';
-import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { BackendStore } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { until } from '../kit/wait.ts';
@@ -48,8 +47,6 @@ export const destroyClusters = (): Promise<unknown> =>
 export class RealCluster {
   readonly members = new Map<string, Member>();
   readonly events = new Map<string, MemberEvent[]>();
-  /** Members that run as an older version would, with its data directory format and the matching command format. */
-  readonly formats = new Map<string, number>();
   /** Per-member disk overrides; the default is `nodeDisk`. */
   readonly disks = new Map<string, Disk>();
   /** Per-member backend overrides; the default is RocksDB. */
@@ -87,7 +84,6 @@ export class RealCluster {
   config(name: string): MemberConfig {
     const own = this.initial.find((member) => member.name === name);
     const advertisePeerUrls = own?.peerUrls ?? [];
-    const format = this.formats.get(name);
     return {
       name,
       dataDir: join(this.#dir, name),
@@ -100,7 +96,6 @@ export class RealCluster {
       serverVersion: '3.6.0',
       // The election timeout stays at one second. With less, a leader steps down when other tests load the disk.
       ...(this.#config.tickMs === undefined && { tickMs: 20, electionTicks: 50 }),
-      ...(format !== undefined && { format: format === 1 ? 1 : COMMAND_FORMAT, directoryFormat: format }),
       ...this.#config,
       // No earlier cluster exists that a founder could have forgotten, unless a test overrides this.
       limits: { foundingListenMs: 0, ...this.#config.limits },

@@ -113,7 +113,7 @@ test('two clusters share the revisions up to their first fork', () => {
   assert.equal(commonRevision(see(ORIGINAL), see(begin(8n, 20))), undefined);
 });
 
-test('the founding record keeps the lineage in lines that release 0.6.0 can parse', async () => {
+test('the founding record keeps the lineage in lines that any reader can parse', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   await disk.makeDirectory('/data');
   const lineage = withOutlived(force(begin(7n, 10, { isRestored: true }), 1n, 20).lineage, [2n ** 64n - 1n]);

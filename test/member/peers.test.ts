@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import type { Index, MemberId, Term } from '../../base/brand.ts';
-import { utf8Bytes } from '../../base/bytes.ts';
+import { crc32c } from '../../base/crc32c.ts';
 import { Prng } from '../../base/prng.ts';
 import { AppendEncoder } from '../../member/peers/append-encoder.ts';
 import { FrameError, FrameReader, framed } from '../../member/peers/frames.ts';
@@ -16,6 +16,14 @@ import { destroyClusters, freePort, RealCluster } from './kit.ts';
 
 after(destroyClusters);
 
+/** Returns a frame as 0.7.0 sends its hellos. */
+function withCrc32c(payload: Uint8Array): readonly Uint8Array[] {
+  const header = Buffer.alloc(8);
+  header.writeUInt32LE(payload.length, 0);
+  header.writeUInt32LE(crc32c(payload), 4);
+  return [header, payload];
+}
+
 test('frames round-trip, however the stream is split', () => {
   const prng = new Prng(1);
   const payloads = Array.from({ length: 200 }, () =>
@@ -23,8 +31,8 @@ test('frames round-trip, however the stream is split', () => {
   );
   // In one piece or in several, it is the same frame.
   const cut = (bytes: Uint8Array): readonly Uint8Array[] =>
-    framed(1, bytes.subarray(0, bytes.length >> 1), bytes.subarray(bytes.length >> 1));
-  const stream = Buffer.concat(payloads.flatMap((payload, i) => (i % 3 === 2 ? cut(payload) : framed(i % 3, payload))));
+    framed(bytes.subarray(0, bytes.length >> 1), bytes.subarray(bytes.length >> 1));
+  const stream = Buffer.concat(payloads.flatMap((payload, i) => [withCrc32c, framed, cut][i % 3]?.(payload) ?? []));
   const reader = new FrameReader(1000);
   const out: Uint8Array[] = [];
   for (let at = 0; at < stream.length; ) {
@@ -49,12 +57,12 @@ test('a peer that may have moved is sought on the given hosts, until it announce
 });
 
 test('a frame that is too long or damaged is rejected', () => {
-  for (const revision of [0, 1]) {
+  for (const frame of [withCrc32c, framed]) {
     assert.throws(
-      () => new FrameReader(10).read(Buffer.concat(framed(revision, new Uint8Array(11)))),
+      () => new FrameReader(10).read(Buffer.concat(frame(new Uint8Array(11)))),
       (error) => error instanceof FrameError && error.code === 'TOO_LONG',
     );
-    const damaged = Buffer.concat(framed(revision, Uint8Array.of(1, 2, 3)));
+    const damaged = Buffer.concat(frame(Uint8Array.of(1, 2, 3)));
     damaged[damaged.length - 1] = 9;
     assert.throws(
       () => new FrameReader(10).read(damaged),
@@ -182,19 +190,19 @@ test('garbage on the peer port ends its connection and nothing else', { timeout:
     removed: false,
     commandFormat: 2,
     addresses: [],
-    protocolRevision: 1,
+    protocolRevision: 5,
     incarnation: 0n,
     lineage: undefined,
     quorum: undefined,
   };
-  const frame = (inner: PeerFrame['frame']): Buffer => Buffer.concat(framed(0, encodePeerFrame({ frame: inner })));
+  const frame = (inner: PeerFrame['frame']): Buffer => Buffer.concat(framed(encodePeerFrame({ frame: inner })));
   const prng = new Prng(5);
   const attacks = [
     Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'),
     Buffer.alloc(64, 0xff),
     Buffer.from(Uint8Array.from({ length: 4096 }, () => prng.between(0, 255))),
-    Buffer.concat(framed(0, Uint8Array.of(0xff, 0xff, 0xff))),
-    Buffer.concat(framed(1, Uint8Array.of(0x08, 1))),
+    Buffer.concat(framed(Uint8Array.of(0xff, 0xff, 0xff))),
+    Buffer.concat(framed(Uint8Array.of(0x08, 1))),
     frame({ case: 'hello', hello: { ...hello, clusterId: 1n } }),
     frame({ case: 'hello', hello: { ...hello, to: 5n } }),
     frame({ case: 'hello', hello: { ...hello, protocolVersion: 2 } }),
@@ -270,34 +278,3 @@ function accepts(address: string): Promise<boolean> {
     socket.on('error', () => resolve(false));
   });
 }
-
-test('members of two revisions run side by side: the newer one sends only messages that the older one understands', {
-  timeout: 30_000,
-}, async () => {
-  const cluster = await RealCluster.create(3);
-  cluster.formats.set('m1', 1);
-  await cluster.start();
-  for (const leader of cluster.names) {
-    const target = cluster.member(leader);
-    await until(async () => {
-      if (target.isLeader) return true;
-      const at = cluster.member(await cluster.leader());
-      await cluster
-        .client(at.config.name)
-        .moveLeader({ targetID: target.id })
-        .catch(() => undefined);
-      return undefined;
-    });
-    // Many at once: more than one goes to the leader in a turn.
-    const puts = cluster.names.flatMap((name) =>
-      Array.from({ length: 40 }, (_, i) =>
-        cluster.client(name).put({ ...EMPTY_PUT_REQUEST, key: `${leader}/${name}/${i}`, value: utf8Bytes('v') }),
-      ),
-    );
-    assert.equal((await Promise.all(puts)).length, 120);
-  }
-  const refused = cluster.names.flatMap((name) =>
-    (cluster.events.get(name) ?? []).filter(({ type }) => type === 'refused'),
-  );
-  assert.deepEqual(refused, []);
-});

@@ -11,7 +11,7 @@ import { HandClock } from './hand-clock.ts';
 const at = (index: number, term: number): Position => ({ index: index as Index, term: term as Term });
 
 /** Returns a follower that has forwarded one command to the leader of term 1. */
-async function followerWithCommand({ checksTerm = true } = {}) {
+async function followerWithCommand() {
   let term = 1 as Term;
   const calls: { readonly term: Term; readonly answer: (positions: readonly Position[]) => void }[] = [];
   const proposals = new Proposals({
@@ -30,8 +30,6 @@ async function followerWithCommand({ checksTerm = true } = {}) {
     append: () => assert.fail('this member does not lead'),
     forward: (_leader, _proposals, options) => new Promise((answer) => calls.push({ term: options.term, answer })),
     onAsking: () => undefined,
-    takesMany: () => true,
-    checksTerm: () => checksTerm,
     soon: queueMicrotask,
   });
   const deadline = { atMs: 1000, code: 'TIMEOUT', signal: undefined } as const;
@@ -80,17 +78,10 @@ test('a command that may be in a snapshot is not proposed again', async () => {
   assert.deepEqual(follower.sentInTerms(), [1]);
 });
 
-test('a command that went to a leader of an older version is not proposed again', async () => {
-  const follower = await followerWithCommand({ checksTerm: false });
-  await follower.applyOther(at(5, 2));
-  assert.deepEqual(follower.sentInTerms(), [1]);
-});
-
 test('a leader drops commands that were sent in another term', () => {
   const leader = { term: 3 as Term, append: () => at(7, 3) };
   const rows = [
     [3, at(7, 3)],
-    [0, at(7, 3)],
     [1, undefined],
   ] as const;
   for (const count of [1, 2])

@@ -23,7 +23,7 @@ interface Load {
 async function longestReplay(load: Load, run: { entries: number; isWritten: boolean }): Promise<number> {
   const backends = new MemoryBackends();
   const machine = createMachine();
-  const writer = new BackendWriter(await backends.open('/db', 'revisionsFirst'), machine, {
+  const writer = new BackendWriter(await backends.open('/db'), machine, {
     clock: new HandClock(),
     persisted: Number.MAX_SAFE_INTEGER as Index,
     onWritten: () => undefined,
@@ -52,7 +52,7 @@ async function durableIndex(backends: MemoryBackends): Promise<number> {
   const image = new MemoryBackends();
   image.copyFrom(backends);
   image.crash();
-  const row = await (await image.open('/db', 'revisionsFirst')).get('meta', META.applied);
+  const row = await (await image.open('/db')).get('meta', META.applied);
   return (row && readApplied(row)?.index) ?? 0;
 }
 

@@ -60,9 +60,8 @@ test('a store far above a lowered quota has the whole reserve', TIMEOUT, async (
   assert.equal(await fill(cluster.client('m1'), '/own/'), 4);
 });
 
-test('the alarm holds for concurrent writes, and a member of the first format follows', TIMEOUT, async () => {
+test('the alarm holds for concurrent writes, and a member that was down follows', TIMEOUT, async () => {
   const cluster = await RealCluster.create(3, CONFIG);
-  cluster.formats.set('m3', 1);
   await cluster.start();
   await cluster.client('m3').alarm(ALARM);
   await cluster.member('m3').stop();

@@ -54,7 +54,6 @@ async function memberWith(puts: number) {
     disk,
     dir: SNAPSHOTS,
     clusterId: 1n,
-    format: 1000,
     backends,
     replica,
     cacheBytes: 200,

@@ -42,7 +42,6 @@ class Fake {
       budget: new MemoryBudget(),
       machine: () => assert.fail('without a limit, memory is not measured'),
       otherBytes: () => 0,
-      versions: { use: { neededBytes: 0, availableBytes: Infinity }, dataLimitBytes: Infinity },
       freeDiskBytes: async () => this.freeBytes,
       onEvent: () => undefined,
     }),

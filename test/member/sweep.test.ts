@@ -5,7 +5,7 @@ import { Prng } from '../../base/prng.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Sweep } from '../../member/background/sweep.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
-import { restoreMachine } from '../../member/start/restore-machine.ts';
+import { forEachRow, restoreMachine } from '../../member/start/restore-machine.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import { packedStore } from '../../storage/backend/packed.ts';
@@ -32,7 +32,7 @@ async function compacted(prng: Prng): Promise<{ readonly machine: Machine; reado
     else world.apply({ case: 'put', put: put(key, 'v'.repeat(prng.pick([10, 2000]))) });
   }
   world.apply({ case: 'compaction', compaction: { revision: world.machine.revision, physical: false } });
-  const backend = await packedStore(new MemoryBackends(), assert.ifError).open('/db', 'revisionsApart');
+  const backend = await packedStore(new MemoryBackends(), assert.ifError).open('/db');
   for (const [space, rows] of world.rows)
     for (const [key, value] of entries(rows))
       await backend.write([{ op: 'put', space, key: bytesOf(key), value: bytesOf(value) }]);
@@ -43,6 +43,14 @@ async function compacted(prng: Prng): Promise<{ readonly machine: Machine; reado
 function keysOf(machine: Machine): unknown {
   const plan = machine.range(range('\0', '\0'));
   return plan.type === 'ready' ? plan.kvs.map(byteString) : plan;
+}
+
+async function hasDeadRows(machine: Machine, backend: Backend): Promise<boolean> {
+  let found = false;
+  await forEachRow(backend, 'revision', (key, value) => {
+    found ||= !machine.isWanted(key, value);
+  });
+  return found;
 }
 
 test('whichever extents a sweep leaves out, and wherever it stops, no key changes or reappears', async () => {
@@ -67,7 +75,11 @@ test('whichever extents a sweep leaves out, and wherever it stops, no key change
     if (steps < 0) continue;
     outcomes.add(neededBytes === 0);
     assert.ok(neededBytes === 0 || neededBytes > freeBytes);
-    assert.equal(machine.compactionStep(1000)?.length === 0, neededBytes === 0, `seed ${seed}: dead rows are left`);
+    assert.equal(
+      machine.compactionStep(1000) && (await hasDeadRows(machine, state.backend)),
+      neededBytes > 0,
+      `seed ${seed}: dead rows are left`,
+    );
   }
   assert.equal(outcomes.size, 2);
 });

@@ -41,8 +41,8 @@ async function alone(valueCacheBytes: number, memoryLimitBytes?: number) {
   const events: MemberEvent[] = [];
   const io = realIo(events);
   const gate = { wait: undefined as Promise<unknown> | undefined, reads: 0 };
-  const open: BackendStore['open'] = async (path, order) => {
-    const backend = await io.backends.open(path, order);
+  const open: BackendStore['open'] = async (path) => {
+    const backend = await io.backends.open(path);
     const getMany = backend.getMany.bind(backend);
     backend.getMany = async (space, keys) => {
       gate.reads++;
@@ -203,8 +203,7 @@ async function damaged(fault: 'a changed bit' | 'a missing row', limits: object 
   const raw = new Map<string, Backend>();
   for (const name of cluster.names) {
     const stores = new MemoryBackends();
-    const open: BackendStore['open'] = async (path, order) =>
-      raw.set(name, await stores.open(path, order)).get(name) as Backend;
+    const open: BackendStore['open'] = async (path) => raw.set(name, await stores.open(path)).get(name) as Backend;
     cluster.backends.set(name, {
       open,
       remove: (path) => stores.remove(path),

@@ -23,7 +23,6 @@ test('a command is sealed only in a cluster that has its format', () => {
   assert.throws(() => encodeLogCommand(1n, MARK, { clusterFormat: 1 }), /the cluster has format 1, this needs 2/);
   const sealed = encodeLogCommand(1n, MARK, { clusterFormat: 2 });
   assert.equal(openCommand(sealed).type, 'command');
-  assert.deepEqual(openCommand(sealed, 1), { type: 'newer', id: 1n, format: 2 });
 });
 
 test('the command that raises the format needs no earlier one', () => {

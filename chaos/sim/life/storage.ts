@@ -67,10 +67,10 @@ export class Volume {
         },
       }),
       backends: process.bind<BackendStore>({
-        open: (path, order) => {
+        open: (path) => {
           this.#paths.add(path);
           process.onExit(crash);
-          return backends.open(path, order);
+          return backends.open(path);
         },
         remove: (path) => backends.remove(path),
         rename: (from, to) => this.#move(from, to),

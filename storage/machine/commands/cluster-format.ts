@@ -12,7 +12,7 @@ export function applyClusterFormat(state: State, { format }: ClusterFormat): Eff
   if (format > before) {
     state.clusterFormat = format;
     state.rows.push(clusterFormatRow(format));
-    // Older versions hashed nothing, so all members start the hash at this entry.
+    // Format 1 has no hash, so all members start the hash at this entry.
     if (before < STATE_HASH_FORMAT && format >= STATE_HASH_FORMAT) state.stateHash.begin();
   }
   return { outcome: { type: 'none' } };

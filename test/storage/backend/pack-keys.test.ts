@@ -48,11 +48,11 @@ test('the keys of packs behave like a sorted set, also after they are saved and 
 
 test('rows are found without a seek if their packs are known, and with one if they are not', async (t) => {
   const stores = new MemoryBackends();
-  const inner = await stores.open('/db', 'revisionsApart');
+  const inner = await stores.open('/db');
   const backend = await packedStore(
     { open: async () => inner, remove: assert.fail, rename: assert.fail },
     assert.ifError,
-  ).open('/db', 'revisionsApart');
+  ).open('/db');
   await backend.write(mains(1, 40).map(rowOf));
   const stale = backend.packKeys?.save() ?? assert.fail();
   await backend.write([2, 4, 9].map((main) => ({ op: 'delete', space: 'revision', key: keyOf(main) })));
@@ -96,7 +96,7 @@ test('lookups use few threads, and a small one does not wait for a whole list', 
 
 test("RocksDB's extents are its groups of overlapping table files", async (t) => {
   const dir = await mkdtemp(`${tmpdir()}/keelson-extents-`);
-  const backend = await openRocksBackend(nodeDisk, `${dir}/1`, 'revisionsApart');
+  const backend = await openRocksBackend(nodeDisk, `${dir}/1`);
   t.after(() => backend.close().then(() => rm(dir, { recursive: true })));
   const ends = (): readonly string[] => backend.extents('revision').map(hexOf);
   assert.deepEqual(ends(), []);

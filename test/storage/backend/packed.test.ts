@@ -29,10 +29,10 @@ backendSuite({
   name: 'packed, in memory',
   make: async () => {
     const store = packedOver(new MemoryBackends());
-    const backend = await store.open('/db', 'revisionsFirst');
+    const backend = await store.open('/db');
     const reopen = async () => {
       await backend.close();
-      return store.open('/db', 'revisionsFirst');
+      return store.open('/db');
     };
     return { backend, reopen, cleanUp: async () => undefined };
   },
@@ -43,10 +43,10 @@ backendSuite({
   make: async () => {
     const dir = await mkdtemp(join(tmpdir(), 'keelson-packed-'));
     const store = packedOver(rocksStore(nodeDisk, { writeBufferBytes: 1024 * 1024 }));
-    let open = await store.open(join(dir, 'db'), 'revisionsFirst');
+    let open = await store.open(join(dir, 'db'));
     const reopen = async () => {
       await open.close();
-      open = await store.open(join(dir, 'db'), 'revisionsFirst');
+      open = await store.open(join(dir, 'db'));
       return open;
     };
     const cleanUp = async (): Promise<void> => {
@@ -62,7 +62,7 @@ test('it reads like a map after any writes and deletes, even after reopening', a
     const chance = new Prng(seed);
     const stores = new MemoryBackends();
     const store = packedOver(stores);
-    let backend = await store.open('/db', 'revisionsFirst');
+    let backend = await store.open('/db');
     const model = new Map<string, string>();
     let newest = 0;
     for (let step = 0; step < 25; step++) {
@@ -72,7 +72,7 @@ test('it reads like a map after any writes and deletes, even after reopening', a
       else await Promise.all([writing, backend.write(changes(chance, () => newest++, model))]);
       if (chance.chance(0.1)) {
         await backend.close();
-        backend = await store.open('/db', 'revisionsFirst');
+        backend = await store.open('/db');
       }
     }
     const expected = [...model].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -98,13 +98,13 @@ test('it reads like a map after any writes and deletes, even after reopening', a
 
 test('new rows are only written; packs keep their size, except for a longer row', async () => {
   const stores = new MemoryBackends();
-  const backend = await packedOver(stores).open('/db', 'revisionsFirst');
+  const backend = await packedOver(stores).open('/db');
   const puts = (first: number, sizes: readonly number[]): BackendOp[] =>
     sizes.map((size, i) => put(String(first + i).padStart(6, '0'), 'v'.repeat(size)));
   await backend.write(puts(0, Array(500).fill(300)));
   await backend.write(puts(500, [100, 100_000, 100]));
   await backend.close();
-  const packs = await rowsOf(await stores.open('/db', 'revisionsFirst'), ALL);
+  const packs = await rowsOf(await stores.open('/db'), ALL);
   const sizes = packs.map(({ value }) => value.length);
   assert.ok(sizes.filter((size) => size > BACKEND_LIMITS.packBytes + 100).length === 1);
   assert.ok(packs.length >= 20 && packs.length <= 24, `${packs.length} packs`);
@@ -112,14 +112,14 @@ test('new rows are only written; packs keep their size, except for a longer row'
 
 test('rows that remain after many deletes are repacked', async () => {
   const stores = new MemoryBackends();
-  const backend = await packedOver(stores).open('/db', 'revisionsFirst');
+  const backend = await packedOver(stores).open('/db');
   const names = Array.from({ length: 2000 }, (_, i) => String(i).padStart(6, '0'));
   await backend.write(names.map((name) => put(name, 'v'.repeat(300))));
   const gone = names.filter((_, i) => i % 20 !== 0);
   await backend.write(gone.map((name) => ({ op: 'delete', space: 'revision', key: utf8Bytes(name) })));
   assert.equal((await rowsOf(backend, ALL)).length, 100);
   await backend.close();
-  assert.ok((await rowsOf(await stores.open('/db', 'revisionsFirst'), ALL)).length <= 5);
+  assert.ok((await rowsOf(await stores.open('/db'), ALL)).length <= 5);
 });
 
 test('writes that arrive while packs are rewritten keep their order', async () => {
@@ -144,7 +144,7 @@ test('writes that arrive while packs are rewritten keep their order', async () =
 });
 
 test('the queue behind packs that are being rewritten is bounded', async () => {
-  const backend = await packedOver(new MemoryBackends()).open('/db', 'revisionsFirst');
+  const backend = await packedOver(new MemoryBackends()).open('/db');
   await backend.write([put('000001', 'a'), put('000002', 'b')]);
   const rewriting = backend.write([{ op: 'delete', space: 'revision', key: utf8Bytes('000001') }]);
   const huge = Buffer.alloc(BACKEND_LIMITS.maxQueuedBytes);
@@ -160,7 +160,7 @@ test('the queue behind packs that are being rewritten is bounded', async () => {
 test('when packs around a change cannot be read, neither it nor anything later is written', async () => {
   const stores = new MemoryBackends();
   const reported: DiskError[] = [];
-  const backend = await packedStore(stores, (error) => reported.push(error)).open('/db', 'revisionsFirst');
+  const backend = await packedStore(stores, (error) => reported.push(error)).open('/db');
   await backend.write([put('000001', 'a'), put('000002', 'b')]);
   assert.ok(stores.rot(new Prng(1), () => true) !== undefined);
   await assert.rejects(backend.view().scan('revision', ALL), isCorrupt);
@@ -188,10 +188,10 @@ test('a pack with missing or extra bytes is rejected', async () => {
   assert.equal(unpacked({ key, value: Buffer.concat([value, Buffer.of(0)]) }), undefined);
   const reported: DiskError[] = [];
   const stores = new MemoryBackends();
-  const plainRow = await checkedStore(stores, noDamage).open('/db', 'revisionsFirst');
+  const plainRow = await checkedStore(stores, noDamage).open('/db');
   await plainRow.write([put('a', 'a row as it was before there were packs')]);
   await plainRow.close();
-  const backend = await packedStore(stores, (error) => reported.push(error)).open('/db', 'revisionsFirst');
+  const backend = await packedStore(stores, (error) => reported.push(error)).open('/db');
   await assert.rejects(backend.view().scan('revision', ALL), isCorrupt);
   assert.equal(reported.length, 1);
 });
@@ -218,7 +218,7 @@ function changes(chance: Prng, next: () => number, model: Map<string, string>): 
 /** Asserts that packs are stored in the order of their rows and do not overlap. */
 async function assertInOrder(stores: MemoryBackends, backend: Backend): Promise<void> {
   await backend.close();
-  const inner = await stores.open('/db', 'revisionsFirst');
+  const inner = await stores.open('/db');
   let last = '';
   for (const pack of await rowsOf(inner, ALL)) {
     for (const { key } of unpacked(pack) ?? assert.fail('a pack')) {
@@ -262,7 +262,7 @@ function metaPut(value: string): BackendOp {
 }
 
 test('the first write may have more rows than a call can have arguments', async () => {
-  const backend = await packedOver(new MemoryBackends()).open('/db', 'revisionsFirst');
+  const backend = await packedOver(new MemoryBackends()).open('/db');
   const value = Uint8Array.of(1);
   const keyOf = (n: number): Uint8Array => Uint8Array.of(n >> 16, n >> 8, n);
   await backend.write(

@@ -10,31 +10,47 @@ import { fileURLToPath } from 'node:url';
 import { RocksDatabase } from '@harperfast/rocksdb-js';
 import { DiskError } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
+import type { KeyOrder } from '../../../storage/backend/backend.ts';
 import { openRocksBackend, rocksStore } from '../../../storage/backend/rocks.ts';
 import { BackendDirectory } from '../../../storage/snapshots/backend-directory.ts';
 import { backendSuite, key, put, text } from './suite.ts';
 
-for (const order of ['revisionsApart', 'revisionsFirst', 'mixed'] as const)
-  backendSuite({
-    name: `rocks, ${order}`,
-    make: async () => {
-      const directory = await temporaryDirectory();
-      let backend = await openRocksBackend(nodeDisk, join(directory, 'db'), order);
-      const reopen = async () => {
-        await backend.close();
-        backend = await openRocksBackend(nodeDisk, join(directory, 'db'), order);
-        return backend;
-      };
-      const cleanUp = async () => {
-        await backend.close();
-        await rm(directory, { recursive: true });
-      };
-      return { backend, reopen, cleanUp };
-    },
-  });
+backendSuite({
+  name: 'rocks',
+  make: async () => {
+    const directory = await temporaryDirectory();
+    let backend = await openRocksBackend(nodeDisk, join(directory, 'db'));
+    const reopen = async () => {
+      await backend.close();
+      backend = await openRocksBackend(nodeDisk, join(directory, 'db'));
+      return backend;
+    };
+    const cleanUp = async () => {
+      await backend.close();
+      await rm(directory, { recursive: true });
+    };
+    return { backend, reopen, cleanUp };
+  },
+});
 
 test('a database that ordered its keyspaces in another way is not opened as if it were empty', async () => {
   const directory = await temporaryDirectory();
+  const key1 = Uint8Array.of(0, 0, 1);
+  /** Writes a revision and another row. The earlier orders have one column family, and differ in the first byte. */
+  const write = async (path: string, order: KeyOrder): Promise<void> => {
+    if (order === 'revisionsApart') {
+      const backend = await openRocksBackend(nodeDisk, path);
+      await backend.write([
+        put('meta', 'applied', '7'),
+        { op: 'put', space: 'revision', key: key1, value: key('kept') },
+      ]);
+      return backend.close();
+    }
+    const older = new RocksDatabase(path, { keyEncoding: 'binary', encoding: false }).open();
+    older.putSync(Buffer.concat([Buffer.from(order === 'mixed' ? 'r' : 'R'), key1]), Buffer.from('kept'));
+    older.putSync(Buffer.from('mapplied'), Buffer.from('7'));
+    older.close();
+  };
   for (const [order, other] of [
     ['revisionsApart', 'revisionsFirst'],
     ['revisionsApart', 'mixed'],
@@ -44,18 +60,11 @@ test('a database that ordered its keyspaces in another way is not opened as if i
     ['mixed', 'revisionsFirst'],
   ] as const) {
     const path = join(directory, `${order}-${other}`);
-    const backend = await openRocksBackend(nodeDisk, path, order);
-    await backend.write([
-      { op: 'put', space: 'meta', key: key('applied'), value: key('7') },
-      { op: 'put', space: 'revision', key: Uint8Array.of(0, 0, 1), value: key('kept') },
-      { op: 'put', space: 'auth', key: key('z'), value: key('') },
-    ]);
-    await backend.sync();
-    await backend.close();
+    await write(path, order);
     const isRefused = (error: unknown): boolean => error instanceof DiskError && error.code === 'CORRUPT';
     for (let i = 0; i < 2; i++) await assert.rejects(openRocksBackend(nodeDisk, path, other), isRefused);
     const again = await openRocksBackend(nodeDisk, path, order);
-    assert.equal(text(await again.get('revision', Uint8Array.of(0, 0, 1))), 'kept');
+    assert.equal(text(await again.get('revision', key1)), 'kept');
     await again.close();
   }
   await rm(directory, { recursive: true });
@@ -63,7 +72,7 @@ test('a database that ordered its keyspaces in another way is not opened as if i
 
 test('back-to-back scans yield to other work', async () => {
   const directory = await temporaryDirectory();
-  const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
+  const backend = await openRocksBackend(nodeDisk, join(directory, 'db'));
   await backend.write([{ op: 'put', space: 'revision', key: key('a'), value: key('1') }]);
   const view = backend.view();
   let turns = 0;
@@ -101,7 +110,7 @@ test('data that was written once is not rewritten by later writes', async () => 
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk, { writeBufferBytes: 128 * 1024 });
   const path = join(directory, 'db');
-  const backend = await store.open(path, 'revisionsApart');
+  const backend = await store.open(path);
   const files = new Set<string>();
   for (let i = 0; i < 400; i++) {
     // As members write: a pack of revisions, and the applied index.
@@ -124,7 +133,7 @@ test('data that was written once is not rewritten by later writes', async () => 
 
 test('a key longer than the binding supports is found, read from and deleted', async () => {
   const directory = await temporaryDirectory();
-  const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
+  const backend = await openRocksBackend(nodeDisk, join(directory, 'db'));
   const names = [4000, 5000, 70_000].map((length) => `user ${'x'.repeat(length)}`);
   await backend.write(names.map((name) => put('auth', name, String(name.length))));
   const found = await backend.getMany('auth', [...names, 'user'].map(key));
@@ -144,14 +153,11 @@ test('a key longer than the binding supports is found, read from and deleted', a
 
 test('an open database is locked; one that cannot be created reports its path', async () => {
   const directory = await temporaryDirectory();
-  const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
+  const backend = await openRocksBackend(nodeDisk, join(directory, 'db'));
   const failsWith = (code: string) => (error: unknown) =>
     error instanceof DiskError && error.code === code && error.path.startsWith(directory);
-  await assert.rejects(openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart'), failsWith('LOCKED'));
-  await assert.rejects(
-    openRocksBackend(nodeDisk, join(directory, 'no', 'such', 'db'), 'revisionsApart'),
-    failsWith('NOT_FOUND'),
-  );
+  await assert.rejects(openRocksBackend(nodeDisk, join(directory, 'db')), failsWith('LOCKED'));
+  await assert.rejects(openRocksBackend(nodeDisk, join(directory, 'no', 'such', 'db')), failsWith('NOT_FOUND'));
   await backend.close();
   await rm(directory, { recursive: true });
 });
@@ -163,7 +169,7 @@ test('a process killed while it writes loses no synced write, and no batch is pa
   let from = 1;
   for (const lifeMs of [150, 60, 250]) {
     const synced = await writeUntilKilled(join(directory, 'db'), from, lifeMs);
-    const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
+    const backend = await openRocksBackend(nodeDisk, join(directory, 'db'));
     const newest = Number(text(await backend.get('meta', key('n'))) ?? 0);
     assert.ok(newest >= synced, `${synced} was synced, ${newest} is there`);
     const names = Array.from({ length: newest }, (_, i) => key(String(i + 1)));
@@ -197,10 +203,10 @@ function temporaryDirectory(): Promise<string> {
 test('a database whose damage a compaction has also hit can be replaced in the same process', async () => {
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk);
-  const open = (): Promise<BackendDirectory> => BackendDirectory.open(nodeDisk, directory, store, { form: 'apart' });
+  const open = (): Promise<BackendDirectory> => BackendDirectory.open(nodeDisk, directory, store);
   await (await open()).close();
   const path = join(directory, '1');
-  const backend = await store.open(path, 'revisionsApart');
+  const backend = await store.open(path);
   for (let i = 0; i < 200; i++)
     await backend.write([
       { op: 'put', space: 'revision', key: Uint8Array.of(0, 0, i), value: Buffer.alloc(900, i) },
@@ -212,7 +218,7 @@ test('a database whose damage a compaction has also hit can be replaced in the s
   const at = bytes.length >> 1;
   bytes[at] = (bytes[at] ?? 0) ^ 0x10;
   await writeFile(join(path, table), bytes);
-  const damaged = await store.open(path, 'revisionsApart');
+  const damaged = await store.open(path);
   const view = damaged.view();
   await assert.rejects(view.scan('revision', { limit: 1000, maxBytes: 1e9 }), DiskError);
   await view.close(); // the compaction begins
@@ -229,11 +235,11 @@ test('a database whose damage a compaction has also hit can be replaced in the s
 test('a missing blob file is reported as damage', async () => {
   const directory = await temporaryDirectory();
   const path = join(directory, 'db');
-  const backend = await openRocksBackend(nodeDisk, path, 'revisionsApart');
+  const backend = await openRocksBackend(nodeDisk, path);
   await backend.write([{ op: 'put', space: 'revision', key: key('a'), value: Buffer.alloc(100_000) }]);
   await backend.close();
   for (const name of await readdir(path)) if (name.endsWith('.blob')) await rm(join(path, name));
-  const damaged = await openRocksBackend(nodeDisk, path, 'revisionsApart');
+  const damaged = await openRocksBackend(nodeDisk, path);
   await assert.rejects(damaged.get('revision', key('a')), { code: 'CORRUPT' });
   await damaged.close();
   await rm(directory, { recursive: true });
@@ -243,7 +249,7 @@ test('a corrupt byte anywhere in a table file is reported as damage by the call 
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk);
   const path = join(directory, 'db');
-  const backend = await store.open(path, 'revisionsApart');
+  const backend = await store.open(path);
   for (let i = 0; i < 100; i++)
     await backend.write([{ op: 'put', space: 'revision', key: Uint8Array.of(0, 0, i), value: key('v'.repeat(20)) }]);
   await backend.sync();
@@ -266,7 +272,7 @@ test('a corrupt byte anywhere in a table file is reported as damage by the call 
   async function readAll(at: string): Promise<string> {
     let opened: Awaited<ReturnType<typeof store.open>> | undefined;
     try {
-      opened = await store.open(at, 'revisionsApart');
+      opened = await store.open(at);
       await opened.storedBytes('revision', {});
       const view = opened.view();
       const rows = await view.scan('revision', { limit: 1000, maxBytes: 1e6 });

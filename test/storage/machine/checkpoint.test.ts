@@ -60,7 +60,6 @@ function lived(): World {
 test('a checkpoint restores the same machine as the rows', () => {
   const world = lived();
   const fromCheckpoint = world.restoredFromCheckpoint();
-  assert.ok(fromCheckpoint !== undefined);
   assert.deepEqual(observe(world, fromCheckpoint), observe(world, world.restored()));
   assert.deepEqual(observe(world, fromCheckpoint), observe(world, world.machine));
 });
@@ -68,12 +67,11 @@ test('a checkpoint restores the same machine as the rows', () => {
 test('a checkpoint during a compaction continues it', () => {
   const world = lived();
   world.apply({ case: 'compaction', compaction: { revision: world.machine.revision - 5, physical: false } });
-  world.write(world.machine.compactionStep(10) ?? []);
+  assert.ok(world.machine.compactionStep(10));
   const made = world.restoredFromCheckpoint();
-  assert.ok(made !== undefined);
   world.machine = made;
   world.compactFully();
-  assert.equal(world.restored().compactionStep(1000)?.length, 0, 'no dead row is left');
+  assert.deepEqual(world.deadRows(world.restored()), [], 'no dead row is left');
   assert.deepEqual(observe(world, made), observe(world, world.restored()));
 });
 
@@ -93,7 +91,6 @@ function restoreOf(world: World, of: Checkpoint): BlocksRestore {
 test('a checkpoint that is ahead of the rows is ignored', () => {
   const world = lived();
   const checkpoint = world.machine.checkpoint();
-  assert.ok(checkpoint !== undefined);
   for (const other of [
     { applied: checkpoint.applied + 1 },
     { appliedTerm: checkpoint.appliedTerm + 1 },
@@ -117,7 +114,6 @@ const huge = (bytes: Uint8Array): Uint8Array => bytes.fill(0xff, 0, 4);
 test('an invalid block is CORRUPT', () => {
   const world = lived();
   const checkpoint = world.machine.checkpoint();
-  assert.ok(checkpoint !== undefined);
   const blocks = [...checkpoint.blocks];
   const kindOf = (head: Uint8Array): number => Columns.open(head)?.words()[0] ?? -1;
   const of = (kind: number): Uint8Array[] => blocks.filter((block) => kindOf(block) === kind);
@@ -161,7 +157,6 @@ test('an invalid block is CORRUPT', () => {
 test('a machine whose values are not loaded yet behaves as if they were', () => {
   const world = lived();
   const made = world.restoredFromCheckpoint();
-  assert.ok(made !== undefined);
   world.machine = made;
   const put = (key: string, value: string): void => {
     world.apply({

@@ -121,19 +121,20 @@ test('a read-only transaction reads one state, though its old values are fetched
 
 test('a compaction runs in bounded steps, and never before the writes that precede it were taken', () => {
   const world = new World();
-  for (let i = 0; i < 500; i++) world.apply({ case: 'put', put: put(`k${i % 5}`, String(i)) });
+  for (let i = 0; i < 500; i++) world.apply({ case: 'put', put: put(`k${i % 100}`, String(i)) });
   const { machine } = world;
   const entry = { index: (machine.applied + 1) as typeof machine.applied, term: 1 as typeof machine.appliedTerm };
   const data = encodeLogCommand(1n, { case: 'compaction', compaction: { revision: 490, physical: false } });
   machine.apply({ ...entry, type: 'normal', data });
-  assert.equal(machine.compactionStep(100), undefined);
+  assert.equal(machine.compactionStep(100), false);
   world.write(machine.takeWrites());
-  let deleted = 0;
-  for (let ops = machine.compactionStep(20); ops !== undefined; ops = machine.compactionStep(20)) {
-    assert.ok(ops.length <= 20);
-    deleted += ops.length;
+  let dead = 0;
+  while (machine.compactionStep(20)) {
+    // A step finishes its last key, which has at most four superseded revisions.
+    assert.ok(world.deadRows().length <= dead + 20 + 4);
+    dead = world.deadRows().length;
   }
-  assert.equal(deleted, 489 - 5);
+  assert.equal(dead, 489 - 100);
 });
 
 const corruptRows: { name: string; rows: [Keyspace, Uint8Array, Uint8Array][] }[] = [

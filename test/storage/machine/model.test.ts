@@ -51,12 +51,12 @@ test('the machine answers as the naive model does, whatever it has cached', () =
           else if (one.type === 'limit') world.machine.limitCache(one.bytes);
           else if (one.type === 'restart') world.restart();
           else if (one.type === 'save') saved = world.checkpoint();
-          else if (one.type === 'load') world.machine = world.restoredFromCheckpoint(saved) ?? world.restored();
+          else if (one.type === 'load') world.machine = world.restoredFromCheckpoint(saved);
           else if (one.type === 'repack') world.machine.planRepack()?.run();
           else {
             // A checkpoint ends before rows after it are deleted.
             if (world.machine.compactRevision > (saved?.revision ?? 0)) saved = undefined;
-            world.write(world.machine.compactionStep(2) ?? []);
+            if (!world.machine.compactionStep(2)) world.sweep(2);
           }
           world.machine.check();
           assert.ok(world.machine.memory().values <= world.machine.cacheState().limitBytes);

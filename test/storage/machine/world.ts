@@ -101,10 +101,21 @@ export class World {
     return plan.response;
   }
 
-  /** Runs all pending compaction. */
+  /** Runs all pending compaction, and deletes the dead rows. */
   compactFully(maxKeys = 3): void {
-    for (let ops = this.machine.compactionStep(maxKeys); ops; ops = this.machine.compactionStep(maxKeys))
-      this.write(ops);
+    while (this.machine.compactionStep(maxKeys));
+    this.sweep();
+  }
+
+  /** Deletes the first dead rows. No compaction step may be pending. */
+  sweep(maxRows = Number.POSITIVE_INFINITY): void {
+    for (const key of this.deadRows().slice(0, maxRows)) this.space('revision').delete(key);
+  }
+
+  /** Returns the keys of the rows that the machine does not need. */
+  deadRows(machine = this.machine): string[] {
+    const rows = entries(this.space('revision'));
+    return rows.filter(([key, value]) => !machine.isWanted(bytesOf(key), bytesOf(value))).map(([key]) => key);
   }
 
   hashKv(revision = 0): { readonly hash: number; readonly compactRevision: number; readonly revision: number } {
@@ -128,15 +139,14 @@ export class World {
     this.machine = this.restored({ isBulk: true });
   }
 
-  /** Returns a checkpoint whose blocks stay valid, or undefined if the machine cannot have one now. */
-  checkpoint(): Checkpoint | undefined {
+  /** Returns a checkpoint whose blocks stay valid. */
+  checkpoint(): Checkpoint {
     const checkpoint = this.machine.checkpoint();
-    return checkpoint && { ...checkpoint, blocks: [...checkpoint.blocks] };
+    return { ...checkpoint, blocks: [...checkpoint.blocks] };
   }
 
   /** Returns a machine restored from a checkpoint, the later revisions and the other rows. */
-  restoredFromCheckpoint(checkpoint = this.checkpoint()): Machine | undefined {
-    if (checkpoint === undefined) return undefined;
+  restoredFromCheckpoint(checkpoint = this.checkpoint()): Machine {
     const restore = beginRestore();
     restore.limitCache(this.machine.cacheState().limitBytes);
     const first = byteString(encodeRevisionKey(checkpoint.revision + 1, 0, false));

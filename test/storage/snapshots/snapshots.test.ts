@@ -36,7 +36,7 @@ function rowsOf(count: number, sizeBytes: number): BackendOp[] {
 }
 
 async function backendWith(ops: readonly BackendOp[]): Promise<Backend> {
-  const backend = await new MemoryBackends().open('/db', 'revisionsFirst');
+  const backend = await new MemoryBackends().open('/db');
   await backend.write(ops);
   return backend;
 }

@@ -170,12 +170,13 @@ const peerFrames: Group = (round) =>
       const ids = { clusterId: BigInt(random.uint32()), from: BigInt(random.uint32()), protocolVersion: 1 };
       const hello = {
         ...EMPTY_PEER_HELLO,
+        protocolRevision: 5,
         ...ids,
         serverVersion: texts.long(random.pick([16, 3000, texts.padding()])),
       };
       return sendBytes(
         storeAt(cluster, 'peer', 'https'),
-        Buffer.concat(framed(0, encodePeerFrame({ frame: { case: 'hello', hello } }))),
+        Buffer.concat(framed(encodePeerFrame({ frame: { case: 'hello', hello } }))),
         20,
       );
     },
