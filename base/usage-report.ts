@@ -60,8 +60,8 @@ export type UsageReport = {
   readonly users: readonly UsageRow[];
   readonly namespaces: readonly UsageRow[];
   readonly resources: readonly UsageRow[];
-  /** The callers of at least the last day, or since the server's start. Absent in version 0.3.0. */
-  readonly callers?: readonly Caller[];
+  /** The callers of at least the last day, or since the server's start. */
+  readonly callers: readonly Caller[];
   /** All masters, including those that are down. Absent if the server is not a master's. */
   readonly masters?: readonly MasterAddress[] | undefined;
 };

@@ -9,10 +9,10 @@ export const isAccepted = (finding: Finding, patterns: readonly string[]): boole
       coversFields(pattern, finding),
   );
 
-/** A list of fields also accepts a difference in only some of them. A condition's position stands for any type. */
+/** A list of fields also accepts a difference in only some of them. */
 function coversFields(pattern: string, { kind, subject, fields }: Finding): boolean {
   const [, name, list = '', more = 0] = /^(.*?) differs in (.*?)(?: and (\d+) more)?$/s.exec(pattern) ?? [];
   if (name === undefined || fields === undefined || !glob(name).test(`${kind}: ${subject}`)) return false;
-  const listed = list.split(', ').map((field) => glob(`${field.replace(/(?<=conditions\.)\d+/, '*')}.*`));
+  const listed = list.split(', ').map((field) => glob(`${field}.*`));
   return fields.filter((field) => !listed.some((one) => one.test(`${field}.`))).length <= Number(more);
 }

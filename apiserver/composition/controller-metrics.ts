@@ -23,8 +23,10 @@ export function exportControllers(metrics: Registry, { leadership, host, operato
   add('keelson_controllers_paused', 'Whether this server leads paused controllers.', () => operatorPause.isPaused);
   add('keelson_controller_failing', "Whether the controllers' process keeps failing.", () => host?.isFailing);
   add('keelson_controller_skipped_objects', 'Objects that a controller skips.', () => host?.failures?.skipped.length);
-  for (const name of ['keelson_controller_restarts_total', 'keelson_controller_thread_restarts_total'])
-    add(name, "Failures of the controllers' process.", () => host?.failures?.restarts);
-  for (const name of ['keelson_controller_backlog_bytes', 'keelson_controller_thread_backlog_bytes'])
-    add(name, "Size of the changes that wait for the controllers' process.", () => host?.backlogBytes);
+  add('keelson_controller_restarts_total', "Failures of the controllers' process.", () => host?.failures?.restarts);
+  add(
+    'keelson_controller_backlog_bytes',
+    "Size of the changes that wait for the controllers' process.",
+    () => host?.backlogBytes,
+  );
 }

@@ -9,8 +9,5 @@ export const API_CONTROLLERS = [
   'storage-version-migrator',
 ] as const;
 
-/** Deprecated names that `--controllers` accepts, and their replacements. */
-export const FORMER_NAMES: Readonly<Record<string, string>> = { 'namespace-furniture': 'namespace-defaults' };
-
 /** The key of the masters' record that exists while the operator has paused the controllers. */
 export const PAUSE_KEY = '/keelson/masters/controllers-paused';

@@ -13,9 +13,8 @@ const CALL: StoreCall = { resource: { group: 'apiextensions.k8s.io', resource: '
 
 /**
  * Copies the CustomResourceDefinitions that an earlier version stored under another prefix to the current one. Each is
- * copied once, so that a later deletion is not undone. The originals stay, because API servers of that version may
- * still run, or run again. Safe to run on several servers concurrently. Those that cannot be decrypted are skipped and
- * reported to `onUnreadable`. Errors: ApiError, StoreError.
+ * copied once, so that a later deletion is not undone. The originals stay. Safe to run on several servers
+ * concurrently. Those that cannot be decrypted are skipped and reported to `onUnreadable`. Errors: ApiError, StoreError.
  */
 export async function copyEarlierCrds(store: ObjectStore, onUnreadable: (error: unknown) => void): Promise<void> {
   const from = resourcePrefix(store.prefix, EARLIER);

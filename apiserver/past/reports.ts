@@ -112,7 +112,7 @@ export type RevertStep = ObjectName &
 export type RevertPlan = {
   readonly to: PointReport;
   readonly now: PointReport;
-  /** The harms that the request has allowed. Absent if the server is too old to predict any. */
+  /** The harms that the request has allowed. A client rejects a plan without it, which has no forecast. */
   readonly allowed?: readonly Harm[];
   /** In the order in which to perform them. */
   readonly steps: readonly RevertStep[];

@@ -31,7 +31,6 @@ export interface Unreadable {
   readonly key: string;
   /** Never quotes the value. */
   readonly reason: string;
-  /** Release 0.5.0 reports none. */
   readonly fault?: Fault | undefined;
 }
 

@@ -101,8 +101,7 @@ export function deletedOutput(report: DeletedReport): Output {
 }
 
 export function undeleteOutput(report: UndeleteReport, { isNamed }: { readonly isNamed: boolean }): Output {
-  // A server of version 0.2.0 sends no notes.
-  const { point, dryRun, blocked, objects, notes = [] } = report;
+  const { point, dryRun, blocked, objects, notes } = report;
   if (objects.length === 0) {
     const lines = ['No deleted objects match. --since sets how far back to search.', ...notes.map(noteText)];
     return { data: report, text: lines.map(printable).join('\n') };

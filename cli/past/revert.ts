@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline/promises';
 import { consequenceLines } from '../../apiserver/past/harms.ts';
 import { isWrite, type RevertPlan, type RevertStep } from '../../apiserver/past/reports.ts';
 import { printable, printableProse } from '../../base/printable.ts';
+import { describeUnsupported } from '../../base/version.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
@@ -74,11 +75,7 @@ export function revert(
     };
     const plan = await planRevert(api, { ...asked, to });
     const parameters = { ...asked, to: String(plan.to.revision) };
-    if (plan.allowed === undefined && !options.allowDataLoss && !options.dryRun)
-      throw new ExitError(
-        EXIT.failure,
-        'this API server is too old to predict what a revert destroys: upgrade it, or add --allow-data-loss',
-      );
+    if (plan.allowed === undefined) throw new ExitError(EXIT.failure, describeUnsupported('this API server'));
     const perform = async (
       { steps }: RevertPlan,
       { dryRun }: { readonly dryRun: boolean },

@@ -1,18 +1,12 @@
 import { type Features, featuresOf, isAvailable } from '../../apiserver/scheme/features.ts';
 import { ALL_GATES, isOnByDefault, stateOf } from '../../apiserver/scheme/gates.ts';
-import { DEFAULT_RELEASE, RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
+import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
 import { boolOf } from '../flag.ts';
 import { MEMBER_GATES } from '../member/feature-gates.ts';
 import type { Settings } from '../settings.ts';
 import { suggestion } from '../suggest.ts';
 import { takesBothHalves } from '../table/modes.ts';
 import { invalidValue, type UsageError } from '../usage-error.ts';
-
-/** Kubernetes rejects these, but Keelson 0.3.0 accepted them. They have no effect on the default release. */
-const TOLERATED = [
-  /^(?:CPUCFSQuotaPeriod|InOrderInformers|InTreePluginPortworxUnregister|RuntimeClassInImageCriAPI)=/,
-  /^UserNamespacesPodSecurityStandards=false$/,
-];
 
 /** A value of --feature-gates that a release does not accept. */
 export interface GateProblem {
@@ -46,10 +40,8 @@ function readPair(pair: string): readonly [name: string, value: boolean] {
 /** Returns the values with which a server of the release would not start. */
 export function gateProblems(release: Release, values: ReadonlyMap<string, boolean>): readonly GateProblem[] {
   const problems = [...values].flatMap(([name, value]) => {
-    const pair = `${name}=${value}`;
-    const isTolerated = release === DEFAULT_RELEASE && TOLERATED.some((form) => form.test(pair));
-    const why = isTolerated ? undefined : problemOf(release, name, value);
-    return why === undefined ? [] : [{ pair, why }];
+    const why = problemOf(release, name, value);
+    return why === undefined ? [] : [{ pair: `${name}=${value}`, why }];
   });
   return problems.length > 0 ? problems : dependencyProblems(release, values);
 }

@@ -13,7 +13,7 @@ import { endpointIp } from '../../apiserver/api/meta/ip-rules.ts';
 import { parseRuntimeConfig, type RuntimeConfig } from '../../apiserver/api/runtime-config.ts';
 import { TokenFileError, tokenFileAuthenticator } from '../../apiserver/authn/token-file.ts';
 import type { Tuning } from '../../apiserver/composition/options.ts';
-import { API_CONTROLLERS, FORMER_NAMES } from '../../apiserver/controller-runner/names.ts';
+import { API_CONTROLLERS } from '../../apiserver/controller-runner/names.ts';
 import type { KubeletAccess } from '../../apiserver/handlers/resource-call.ts';
 import type { ClientTls } from '../../etcd-client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
@@ -439,7 +439,7 @@ function pluginConfigurations(
  * controllers that workloads need.
  */
 function controllers(settings: Settings): readonly string[] {
-  const names = settings.get('controllers').map(currentName);
+  const names = settings.get('controllers');
   const known = [WORKLOADS, ...SWITCHABLE_CONTROLLERS];
   for (const name of names) {
     const plain = name.replace(/^-/, '');
@@ -454,13 +454,6 @@ function controllers(settings: Settings): readonly string[] {
     if (names.includes(name)) return true;
     return names.includes(all(name)) && !names.includes(`-${name}`) && !names.includes(`-${all(name)}`);
   });
-}
-
-function currentName(name: string): string {
-  const isLeftOut = name.startsWith('-');
-  const plain = isLeftOut ? name.slice(1) : name;
-  const current = Object.hasOwn(FORMER_NAMES, plain) ? FORMER_NAMES[plain] : plain;
-  return `${isLeftOut ? '-' : ''}${current}`;
 }
 
 /** Returns --etcd-prefix without slashes at its end. Errors: UsageError. */

@@ -9,7 +9,7 @@ export interface UsageGap {
 
 const UNSUPPORTED: UsageGap = {
   state: 'unsupported',
-  problem: 'an older Keelson or a kube-apiserver reports no usage',
+  problem: 'a kube-apiserver reports no usage',
 };
 const GAPS: Readonly<Record<number, UsageGap>> = {
   200: UNSUPPORTED,

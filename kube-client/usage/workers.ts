@@ -23,7 +23,7 @@ export function sumWorkers(server: string, reports: readonly UsageReport[]): Usa
       addedBytes: load.storedBytes - (cached.get(name) ?? 0),
     }));
   };
-  const callers = reports.flatMap((report) => report.callers ?? []);
+  const callers = reports.flatMap((report) => report.callers);
   return {
     server,
     windowSeconds,

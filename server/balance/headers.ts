@@ -23,7 +23,7 @@ export const READINESS_HEADERS = {
 /** The part of a generation that a balancer needs. */
 export type GenerationLabel = Pick<Generation, 'number' | 'id'>;
 
-/** A master's generation, how long ago it began, and for how long it has had a quorum. Release 0.6.0 sends no ages. */
+/** A server's generation, how long ago it began, and for how long it has had a quorum. Only masters send ages. */
 export interface GenerationReport extends GenerationLabel {
   readonly ageMs?: number | undefined;
   readonly quorum?: PeriodAges | undefined;

@@ -112,7 +112,7 @@ export class Readiness {
   }
 
   #noteGeneration(source: Backend, { status, headers }: Announcement): void {
-    // A server that denies the check sends no headers, and an earlier release sends none at all.
+    // A server that denies the check sends no headers, and one that is not a master sends none at all.
     const report = parseGeneration(headers) ?? (status === 200 ? FIRST : undefined);
     if (report === undefined) return;
     source.generation = { number: report.number, id: report.id };

@@ -13,6 +13,7 @@ import { API_SERVERS_SLICE, serversIn } from '../../kube-client/endpoint-slice.t
 import { withArchive } from '../archive/open.ts';
 import { nodeHost } from '../host/node.ts';
 import { askAnyMaster, findCluster, type JoinTarget, mastersTrust, requestGrant } from '../master/membership/client.ts';
+import { JOINING_PROGRAM } from '../master/membership/protocol.ts';
 import { captureValue } from '../master/settings/convert.ts';
 import { addressesOf } from '../master/state/derived-settings.ts';
 import { hasStore, type MasterRecord, pathsOf, requireRecord } from '../master/state/directory.ts';
@@ -146,8 +147,8 @@ async function surveyAsMaster(request: Request, target: Target): Promise<Survey>
   const { caPem, localAddress } = await findTokensCluster(target);
   const address = request.address ?? localAddress;
   const { apiUrl, peerUrl } = addressesOf(Settings.of('master', request.machineSettings), address);
-  const joiner = { names: [request.name], peerUrl, shared: {}, encrypts: false, takesSettings: true };
-  const grant = await requestGrant(target, { caPem, joiner: { ...joiner, releases: RELEASES } });
+  const joiner = { names: [request.name], peerUrl, shared: {}, encrypts: false, ...JOINING_PROGRAM };
+  const grant = await requestGrant(target, { caPem, joiner });
   const values = grant.settings?.values ?? grant.shared;
   assertAgrees(request, values);
   const { sealed, caHash } = target.token;

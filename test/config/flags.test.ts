@@ -189,12 +189,6 @@ describe('an API server', () => {
       'storage-version-migrator',
     ]);
   });
-  it('accepts the former names of controllers', () => {
-    const controllers = (text: string) =>
-      apiServerSettings(Settings.of('apiserver', { controllers: text })).controllers;
-    assert.deepEqual(controllers('namespace-furniture'), ['namespace-defaults']);
-    assert.ok(!controllers('*,-namespace-furniture').includes('namespace-defaults'));
-  });
   it('uses the configured TLS settings and compaction interval', () => {
     const flags = { 'tls-min-version': 'VersionTLS13', 'etcd-compaction-interval': '0' };
     const settings = apiServerSettings(

@@ -41,10 +41,5 @@ test('a gate can be switched on before it is on by default', () => {
   assert.deepEqual([isOff(''), isOff('HostnameOverride=true')], [true, false]);
 });
 
-test('1.36 accepts the values that Keelson 0.3.0 accepted and Kubernetes does not', () => {
-  const gates = 'UserNamespacesPodSecurityStandards=false,InOrderInformers=false,CPUCFSQuotaPeriod=true';
-  assert.deepEqual(featuresWith('1.36', `${gates},CSIVolumeHealth=true`), featuresWith('1.36'));
-});
-
 for (const text of ['1.35', 'kube=1.35', 'v1.35', '1.35.2', 'kube=v1.35.0', '1.35.x'])
   test(`--emulated-version ${text}`, () => assert.equal(featuresWith(text).release, '1.35'));

@@ -304,7 +304,7 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   );
 });
 
-test('a master that release 0.5.0 has stopped for a mistaken recovery is resumed', async () => {
+test('a master whose directory has the REMOVED file that 0.5.0 wrote after a mistaken recovery is resumed', async () => {
   await third.server?.stop();
   await writeFile(join(third.dataDir, 'store', 'REMOVED'), 'removed\n');
   const { code, stderr } = await third.keelson(...third.args);

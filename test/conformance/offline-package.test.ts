@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { VERSION } from '../../base/version.ts';
+import { PREVIOUS_RELEASE, VERSION } from '../../base/version.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { type Host, LOOPBACK } from '../kit/hosts.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
@@ -89,12 +89,13 @@ test('lintian finds no error', needs('lintian'), () => {
   assert.doesNotMatch(run('lintian', '--fail-on=none', at('lean.deb')), /^E:/m);
 });
 
-test('an upgrade leaves the services running; a purge stops them, and keeps the data', {
+test('an upgrade needs the previous release, and leaves the services running; a purge stops them, and keeps the data', {
   skip: process.getuid?.() !== 0 && 'needs root',
 }, () => {
   assert.equal(
     run('unshare', '--mount', 'bash', join(ROOT, 'test/conformance/package-life.sh'), built('.deb'), at('life')),
-    'upgraded\nstop keelson-server\nstop keelson-balance\ndata\n',
+    `Keelson 0.6.0 is installed; install ${PREVIOUS_RELEASE} on all machines first.\n` +
+      'upgraded\nstop keelson-server\nstop keelson-balance\ndata\n',
   );
 });
 

@@ -156,11 +156,11 @@ describe('baseline runs that differ', () => {
       ));
 });
 
-describe('--accept with a list of fields, as 0.4.0 prints it', () => {
+describe('--accept with a list of fields', () => {
   const [finding] = compare(HARMFUL.filter(([path]) => /size|conditions/.test(path)).slice(0, 2));
   for (const [fields, expected] of [
     ['spec.size, status.conditions', true],
-    ['spec.size, status.conditions.0.status, status.message', true],
+    ['spec.size, status.conditions.*.status, status.message', true],
     ['metadata.annotations.a, metadata.annotations.b, spec.size and 1 more', true],
     ['spec.size', false],
     ['spec.siz, status.conditions', false],

@@ -27,6 +27,7 @@ const report = (name: string, more: Partial<UsageReport> = {}): UsageReport & { 
   users: [],
   namespaces: [],
   resources: [],
+  callers: [],
   ...more,
 });
 const shortage = (resource: Shortage['resource'], usedShare: number, authors: object): Shortage => ({

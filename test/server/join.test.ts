@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { Registry } from 'prom-client';
 import { AuditLog } from '../../apiserver/audit/audit-log.ts';
-import { textReply } from '../../apiserver/handlers/reply.ts';
+import { type Reply, textReply } from '../../apiserver/handlers/reply.ts';
 import { serveApi } from '../../apiserver/http/serve.ts';
+import { PREVIOUS_RELEASE, VERSION } from '../../base/version.ts';
 import { memberOptions } from '../../config/member/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
@@ -21,7 +22,13 @@ import { controlPlaneUrl } from '../../server/kubeadm/objects.ts';
 import { findCluster, requestGrant } from '../../server/master/membership/client.ts';
 import { joinStore } from '../../server/master/membership/join-store.ts';
 import { registerToken } from '../../server/master/membership/preshared-token.ts';
-import { type JoinGrant, type JoinRequest, PAUSE_PATH } from '../../server/master/membership/protocol.ts';
+import {
+  GREETING_PATH,
+  JOINING_PROGRAM,
+  type JoinGrant,
+  type JoinRequest,
+  PAUSE_PATH,
+} from '../../server/master/membership/protocol.ts';
 import { joinRoutes } from '../../server/master/membership/routes.ts';
 import { CONTROLLERS_PAUSE } from '../../server/master/recovery/pause.ts';
 import { settleAbandonedJoin } from '../../server/master/rollout/lock.ts';
@@ -40,6 +47,7 @@ import {
 import { type RunningMember, runMember } from '../../server/member/run.ts';
 import { removeMember } from '../../server/membership/remove.ts';
 import { createLogger } from '../../server/process/log.ts';
+import { assertSupportedReleases } from '../../server/setup/update/releases.ts';
 import { eventually } from '../kit/wait.ts';
 import { rangeOf } from '../kit/writers.ts';
 
@@ -73,10 +81,14 @@ describe('obtaining the credentials', () => {
   interface Attempt {
     readonly token?: () => Promise<JoinToken>;
     readonly joiner?: Partial<JoinRequest>;
+    /** Replaces `JOINING_PROGRAM`. */
+    readonly program?: Partial<JoinRequest>;
     readonly serving?: KeyPair;
     readonly caPem?: string;
     readonly skewMs?: number;
     readonly audit?: AuditLog;
+    /** Overrides the routes. */
+    readonly respond?: (path: string) => Reply | undefined;
   }
 
   it('reports to a worker node whether the controllers are paused', async () => {
@@ -116,7 +128,7 @@ describe('obtaining the credentials', () => {
       clock: nodeClock,
       handler: async (request) => {
         wasSent ||= request.headers.authorization !== undefined;
-        return routes(request, how.audit) ?? textReply(404, '');
+        return how.respond?.(request.url) ?? routes(request, how.audit) ?? textReply(404, '');
       },
       host: '127.0.0.1',
       port: 0,
@@ -131,7 +143,14 @@ describe('obtaining the credentials', () => {
       token: await (how.token ?? newToken)(),
       onWaiting: () => undefined,
     };
-    const joiner = { names: ['second'], peerUrl: secondPeer, shared: {}, encrypts: false, ...how.joiner };
+    const joiner = {
+      names: ['second'],
+      peerUrl: secondPeer,
+      shared: {},
+      encrypts: false,
+      ...(how.program ?? JOINING_PROGRAM),
+      ...how.joiner,
+    };
     const outcome = await findCluster(target)
       .then((found) => requestGrant(target, { caPem: found.caPem, joiner }))
       .catch((error: Error) => error.message);
@@ -141,6 +160,50 @@ describe('obtaining the credentials', () => {
 
   it('a valid token obtains them', async () => {
     assert.deepEqual(await attempt({}), [{ authorities, endpoints: [firstClient], shared }, true]);
+  });
+
+  /** Imitates a master with this version in its greeting, and this status for `PAUSE_PATH`. */
+  const greeting = (version: string | undefined, pauseStatus: number) => (path: string) => {
+    const text = JSON.stringify({ caPem: ca.certificatePem, nowMs: Date.now(), version });
+    return { [GREETING_PATH]: textReply(200, text), [PAUSE_PATH]: textReply(pauseStatus, '') }[path];
+  };
+  const { version: _, ...ofPrevious } = JOINING_PROGRAM;
+  const tooOld = (subject: string): RegExp =>
+    new RegExp(
+      `${subject} has a release of Keelson before ${PREVIOUS_RELEASE}; install ${PREVIOUS_RELEASE} there first`,
+    );
+
+  it('masters of 0.7.0, which name no version, join and are joined', async () => {
+    const [outcome] = await attempt({ program: ofPrevious, respond: greeting(undefined, 200) });
+    assert.deepEqual(outcome, { authorities, endpoints: [firstClient], shared });
+  });
+
+  it('an update rejects an installed release or a running master that is too old', async (t) => {
+    const tls = servingAs('kube-apiserver', ca);
+    const serve = async (respond: (path: string) => Reply | undefined): Promise<string> => {
+      const server = await serveApi({
+        clock: nodeClock,
+        handler: async ({ url }) => respond(url) ?? textReply(404, ''),
+        host: '127.0.0.1',
+        port: 0,
+        tls: { cert: tls.certificatePem, key: tls.keyPem },
+        logger,
+        stop: () => undefined,
+      });
+      t.after(() => server.close());
+      return `https://127.0.0.1:${server.port}`;
+    };
+    const check = async (version: string, ...apiUrls: readonly string[]): Promise<void> => {
+      await writeFile(join(folder, 'package.json'), JSON.stringify({ version }));
+      await assertSupportedReleases({ home: folder, apiUrls });
+    };
+    const down = secondClient.replace('http', 'https');
+    const responses = [greeting(VERSION, 404), greeting(undefined, 200), greeting(undefined, 503), () => undefined];
+    const harmless = [down, ...(await Promise.all(responses.map(serve)))];
+    await check(PREVIOUS_RELEASE, ...harmless);
+    await assert.rejects(check('0.6.0', ...harmless), tooOld('this machine'));
+    const old = await serve(greeting(undefined, 403));
+    await assert.rejects(check(VERSION, ...harmless, old), tooOld(`the master ${old}`));
   });
 
   const other = createCa('keelson-ca', Date.now());
@@ -213,6 +276,21 @@ describe('obtaining the credentials', () => {
       'a cluster on loopback',
       { joiner: { peerUrl: 'https://192.0.2.1:2380' } },
       /only one is a loopback address/,
+      true,
+    ],
+    ['a cluster of 0.6.0', { respond: greeting(undefined, 403) }, tooOld('the master https://.*'), false],
+    [
+      'a cluster that names an old version',
+      { respond: greeting('0.6.0', 200) },
+      tooOld('the master https://.*'),
+      false,
+    ],
+    ['a master of 0.3.0', { program: { takesSettings: true } }, tooOld('this machine'), true],
+    ['a master that names an old version', { joiner: { version: '0.6.0' } }, tooOld('this machine'), true],
+    [
+      "a master without the cluster's release",
+      { joiner: { releases: ['1.34'] } },
+      /cluster serves Kubernetes 1\.3/,
       true,
     ],
     ['a malformed request', { joiner: { peerUrl: 'nonsense' } }, /malformed/, true],

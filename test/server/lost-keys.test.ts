@@ -115,6 +115,15 @@ for (const [title, settings, host, writing, ...expected] of CASES)
     if (obstacle) assert.match(obstacle.message, /default\/odd; .* add --give-up-lost-keys$/);
   });
 
+test('a restore without the keys stops although --secrets-encryption is off', async () => {
+  const kv = new MemoryKv();
+  await write(kv, 'a', { settings: local });
+  const flags = { 'secrets-encryption': null };
+  const source = { under: valuesIn([kv]), host: working, pki: '/pki', flags, original: undefined };
+  const obstacle = await findKeyObstacle(await surveyObjects({ values: {}, keys: NO_KEYS }, source), source);
+  assert.match(obstacle?.message ?? '', /no key opens them.*\/default\/a; .* add --give-up-lost-keys$/);
+});
+
 test("a provider stays although this machine's plugin rejects its objects", async () => {
   const kv = new MemoryKv();
   await write(kv, 'a', { settings: kms, keyId: 'old' });

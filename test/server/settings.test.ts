@@ -3,17 +3,16 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
-import { TOPICS } from '../../config/setting.ts';
 import { Settings } from '../../config/settings.ts';
 import { createPki } from '../../pki/store.ts';
 import { checkReloads } from '../../server/apiserver/encryption.ts';
 import { nodeHost } from '../../server/host/node.ts';
-import { captureOverrides, initialSettings } from '../../server/master/settings/convert.ts';
+import { captureOverrides, initialSettings, trySettings } from '../../server/master/settings/convert.ts';
 import { findHarm } from '../../server/master/settings/harm.ts';
 import { LocalSettings } from '../../server/master/settings/local.ts';
 import { defaultShared } from '../../server/master/state/derived-settings.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
-import { sharesTopicOf } from '../../server/master/state/settings/topics.ts';
+import { withRelease } from '../../server/master/state/settings/release.ts';
 import { applyChanges, type ClusterSettings, type Values } from '../../server/master/state/settings/values.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
@@ -99,16 +98,23 @@ test('the API, the controllers and the trust in kubelets are the same on a maste
   assert.equal(settings.get('kubelet-certificate-authority'), join(second.pki, 'ca.crt'));
 });
 
-test('a difference in a new topic counts only when no master is of an older release', () => {
-  const [old, upgraded] = [{}, { topics: Object.keys(TOPICS) }];
-  assert.deepEqual(
-    [old, upgraded].map((report) => sharesTopicOf(report, 'simulated-nodes')),
-    [false, true],
-  );
-  assert.deepEqual(
-    [old, upgraded].map((report) => sharesTopicOf(report, 'anonymous-auth')),
-    [true, true],
-  );
+test('retired names work in stored settings, and are rejected as flags', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(folder.remove);
+  const machine = machineAt(nodeHost, folder.path);
+  const ROWS = [
+    ['controllers', '*,-namespace-furniture', '*,-namespace-defaults', /"-namespace-furniture" is not known/],
+    ['feature-gates', 'CPUCFSQuotaPeriod=true,CSIVolumeHealth=true', 'CSIVolumeHealth=true', /unrecognized/],
+    ['feature-gates', 'InOrderInformers=false', '', /has locked this gate/],
+    ['feature-gates', 'kube:UserNamespacesPodSecurityStandards=false', '', /does not have this gate/],
+  ] as const;
+  for (const [name, stored, expected, rejection] of ROWS) {
+    const cluster = clusterWith(withRelease({ [name]: stored }, '1.36'));
+    const resolve = (flags = {}): Promise<string> =>
+      trySettings(cluster, { machine, given: Settings.of('master', flags), read: (all) => all.textOf(name) });
+    assert.equal(await resolve(), expected);
+    await assert.rejects(resolve({ [name]: stored }), rejection);
+  }
 });
 
 test('a file reaches another machine with the files that it names', async (t) => {

@@ -17,6 +17,7 @@ import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
 import { hashOf, run } from '../../server/setup/steps.ts';
 import { decideMove, withAddresses } from '../../server/setup/update/move.ts';
+import { askMaster } from '../../server/setup/update/pause.ts';
 import { planKeelson, planNode, type Stale } from '../../server/setup/update/plan.ts';
 import { readPackageFlag, readUpdate } from '../../server/setup/update/request.ts';
 import { EMPTY_MACHINE, factsAfter, REQUESTS, setupStateOf, stepsOf } from './setup-kit.ts';
@@ -242,4 +243,10 @@ test('a move begins with new addresses, and continues where an earlier run has s
     ['pods', moved, 'files'],
   ] as const)
     assert.equal(decideMove({ cluster, move }, addressed).phase, phase);
+});
+
+test('a worker concludes that the controllers run only from a report that says so', async () => {
+  const ask = (status: number, body?: object) => askMaster({ send: async () => ({ status, body }) });
+  for (const isPaused of [true, false]) assert.equal(await ask(200, { isPaused }), isPaused);
+  for (const status of [401, 403, 404, 503]) await assert.rejects(ask(status), new RegExp(`status ${status}`));
 });

@@ -209,6 +209,7 @@ it('shows one saturated process among idle ones', () => {
     users: [],
     namespaces: [],
     resources: [],
+    callers: [],
   };
   const report = sumWorkers('', [idle, { ...idle, busySeconds: 30 }, idle, idle]);
   assert.equal(

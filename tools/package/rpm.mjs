@@ -4,7 +4,7 @@ import process from 'node:process';
 import { description, license, packageVersion, root, run, SUMMARY, version } from './common.mjs';
 import { PATHS } from './tree.mjs';
 
-const SCRIPTS = { post: 'after-install', preun: 'before-remove', postun: 'after-remove' };
+const SCRIPTS = { pre: 'before-install', post: 'after-install', preun: 'before-remove', postun: 'after-remove' };
 
 /**
  * Writes the RPM, and returns its name.

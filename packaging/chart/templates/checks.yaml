@@ -51,6 +51,11 @@
 
 {{- /* Where lookup finds nothing, Kubernetes rejects the first change, and the second stalls after one Pod. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- $previous := "0.7.0" }}
+  {{- $version := dig "metadata" "labels" "app.kubernetes.io/version" $previous . }}
+  {{- if and .spec.replicas $.Values.replicas (semverCompare (printf "<%s-0" $previous) $version) }}
+    {{- fail (printf "Keelson %s is installed: upgrade to %s first, or stop all members with replicas=0" $version $previous) }}
+  {{- end }}
   {{- $installed := dig "metadata" "annotations" dict . }}
   {{- $persistence := get $installed "keelson/persistence" }}
   {{- if and $persistence (ne $persistence (toJson $.Values.persistence)) }}

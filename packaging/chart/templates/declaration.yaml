@@ -19,7 +19,7 @@ data:
     {{- with .Values.recoverAt }}
     recover-at: {{ include "keelson.text" . | quote }}
     {{- end }}
-  # The Pods' flags have the same values. It is a file of its own, because members of 0.6.0 reject other keys above.
+  # The Pods' flags have the same values.
   backup.yaml: |
     {{- range $flag, $value := include "keelson.ownFlags" . | fromYaml }}
     {{- if and (hasPrefix "backup-" $flag) (ne $flag "backup-settings-file") }}

@@ -42,7 +42,6 @@ const RULES: Readonly<Record<string, MergeRule>> = {
   keelson_controller_failing: 'max',
   keelson_controller_leader: 'max',
   keelson_controller_skipped_objects: 'max',
-  keelson_controller_thread_backlog_bytes: 'sum',
   keelson_controllers_paused: 'max',
   keelson_time_seconds: 'max',
   kubernetes_build_info: 'max',

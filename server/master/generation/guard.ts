@@ -212,8 +212,8 @@ export class GenerationGuard {
     const isBounded = sinceMs !== undefined && (threat.beganByMs < sinceMs || threat.beganAfterMs >= sinceMs);
     const beganMs = threat.beganMs ?? (isBounded ? threat.beganByMs : undefined);
     const verdict = judgeSuccessor(beganMs, period, { nowMs, probationMs: GENERATION_LIMITS.probationMs });
-    // This master has joined a running cluster, and may not know since when that has had its quorum: peers of release
-    // 0.6.0 do not report it. It leaves the decision to them.
+    // This master has joined a running cluster, and its member may see the leader before a peer has reported since when
+    // that has had its quorum. It leaves the decision to the other masters.
     return verdict === 'stop' && this.#period?.isJoined === true ? 'wait' : verdict;
   }
 

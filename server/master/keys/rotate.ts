@@ -70,11 +70,8 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
   if (isFinal) assertCanFinish(run.found);
   if (options.keyType !== undefined && !createsKeys(state, run))
     print('a rotation has begun already, and keeps the type of its keys');
-  // Asks the masters to publish the CAs again. The command of release 0.4.0 did that itself, unless it was interrupted.
-  if (decideRequest(state, run) === undefined) {
-    assertHasDriver(state);
-    await commit(io.kv, [UNPUBLISHED_CAS.put({})]);
-  }
+  // A repeated command asks the masters to publish the CAs again.
+  if (decideRequest(state, run) === undefined) await commit(io.kv, [UNPUBLISHED_CAS.put({})]);
   const end = await retryRollout(async () => {
     if (decideRequest(state, run) !== undefined && !(await storeRequest(machine, io, run))) return undefined;
     state = await awaitRest(io);
@@ -115,7 +112,6 @@ async function storeRequest(machine: MasterMachine, io: RolloutIo, run: Run): Pr
   if (request === undefined || isReplaced(state.rotation, run)) return true;
   // A master may have joined during the checks, and then lacks the current stage.
   if (findConflict(state, 'keys') !== undefined) return false;
-  assertHasDriver(state);
   if (request === 'finish')
     await checkNodes(machine, io).catch((cause: unknown) => {
       if (run.isForced) return machine.warn(messageOf(cause));
@@ -140,12 +136,6 @@ async function checkNodes(machine: MasterMachine, { kv }: RolloutIo): Promise<vo
   const exists = async (name: string): Promise<boolean> =>
     (await apiOf(machine)('GET', `/api/v1/nodes/${encodeURIComponent(name)}`, { tolerated: NOT_FOUND })) !== undefined;
   await assertNodesRenewed(await readCertificates(kv), { caPem: readKeys(machine).authorities['ca.crt'], exists });
-}
-
-/** Fails if no master can advance a rotation. Those of release 0.4.0, which report no health, only follow one. */
-function assertHasDriver({ masters }: ClusterState): void {
-  if (masters.every(({ health }) => health === undefined))
-    throw createFailure(`${WHAT}: restart a master with this version of Keelson first. Nothing was changed`);
 }
 
 async function createRotation(

@@ -1,4 +1,5 @@
 import { pemBlocks } from '../../../base/pem.ts';
+import { describeUnsupported, isUnsupported } from '../../../base/version.ts';
 import type { OperatorAction } from '../../../config/error-class.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import { sleep } from '../../../io/timers.ts';
@@ -8,7 +9,7 @@ import type { Host } from '../../host/host.ts';
 import { API_SERVER_NAME } from '../state/keys/credentials.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../state/limits.ts';
 import { caHashOf, type JoinToken, tokenText } from '../state/token.ts';
-import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
+import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest, PAUSE_PATH } from './protocol.ts';
 
 /** The masters to join through. */
 export interface JoinTarget {
@@ -34,9 +35,8 @@ export interface FoundCluster {
  */
 export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const { token } = target;
-  const { url, status, text, localAddress } = await askAnyMaster(target, (each) =>
-    target.host.send({ isInsecure: true }, { ...MASTER_REQUEST, url: each + GREETING_PATH }),
-  );
+  const get = (path: string) => askAnyMaster(target, (each) => getUnverified(target.host, each + path));
+  const { url, status, text, localAddress } = await get(GREETING_PATH);
   const greeting = status === 200 ? readGreeting(text) : undefined;
   if (greeting === undefined)
     throw createFailure(`cannot join: ${url} is not a master that was started with --init or --join (HTTP ${status})`);
@@ -52,8 +52,29 @@ export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
     const skew = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'}`;
     throw createFailure(`cannot join: the clock of this machine is ${skew} that of ${url}; synchronize the clocks`);
   }
+  if (await isOld(greeting, get)) throw createFailure(`cannot join: ${describeUnsupported(`the master ${url}`)}`);
   return { caPem, localAddress };
 }
+
+/** Reports whether a master responds at a URL, and is too old to run beside this one. */
+export async function isOldMaster(host: Pick<Host, 'send'>, url: string): Promise<boolean> {
+  const get = (path: string) => getUnverified(host, url + path).catch(() => undefined);
+  const response = await get(GREETING_PATH);
+  const greeting = response?.status === 200 ? readGreeting(response.text) : undefined;
+  return greeting !== undefined && isOld(greeting, get);
+}
+
+/** Release 0.7.0 reports no version, but is the first to serve `PAUSE_PATH`. */
+async function isOld(
+  { version }: Pick<Greeting, 'version'>,
+  get: (path: string) => Promise<HttpResponse | undefined>,
+): Promise<boolean> {
+  if (version !== undefined) return isUnsupported(version);
+  return [401, 403, 404].includes((await get(PAUSE_PATH))?.status ?? 0);
+}
+
+const getUnverified = (host: Pick<Host, 'send'>, url: string): Promise<HttpResponse> =>
+  host.send({ isInsecure: true }, { ...MASTER_REQUEST, url });
 
 /** Exchanges the token for the cluster's credentials, over a connection verified by `caPem`. Errors: ExitError. */
 export async function requestGrant(
@@ -78,12 +99,14 @@ export const mastersTrust = (caPem: string): Access => ({
 /** What the messages of `routes.ts` advise for a wrong token, and for a name or address that a member has. */
 const REJECTIONS: Readonly<Record<number, OperatorAction>> = { 401: 'rejoin', 409: 'remove' };
 
-function readGreeting(
-  text: string,
-): { readonly cas: readonly { readonly pem: string; readonly hash: string }[]; readonly nowMs: number } | undefined {
+interface ParsedGreeting extends Omit<Greeting, 'caPem'> {
+  readonly cas: readonly { readonly pem: string; readonly hash: string }[];
+}
+
+function readGreeting(text: string): ParsedGreeting | undefined {
   try {
-    const { caPem, nowMs } = JSON.parse(text) as Greeting;
-    return { cas: pemBlocks(caPem).map(({ pem }) => ({ pem, hash: caHashOf(pem) })), nowMs };
+    const { caPem, ...others } = JSON.parse(text) as Greeting;
+    return { ...others, cas: pemBlocks(caPem).map(({ pem }) => ({ pem, hash: caHashOf(pem) })) };
   } catch {
     return undefined;
   }

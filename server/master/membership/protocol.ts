@@ -1,3 +1,5 @@
+import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { VERSION } from '../../../base/version.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { Authorities } from '../state/keys/authorities.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
@@ -18,6 +20,8 @@ export interface PauseReport {
 export interface Greeting {
   readonly caPem: string;
   readonly nowMs: number;
+  /** The version of the master's Keelson. Absent up to 0.7.0. */
+  readonly version?: string;
 }
 
 /** The description of a joining master. */
@@ -29,16 +33,21 @@ export interface JoinRequest {
   readonly shared: Readonly<Record<string, string>>;
   /** Whether it has --encryption-provider-config. */
   readonly encrypts: boolean;
-  /** Whether it uses the settings in the grant. Absent in version 0.2.0. */
-  readonly takesSettings?: boolean;
-  /** The Kubernetes releases that it can serve. Absent in version 0.3.0. */
+  /** The version of its Keelson. Absent up to 0.7.0. */
+  readonly version?: string;
+  /** The Kubernetes releases that it can serve. A master that omits them is too old to join. */
   readonly releases?: readonly string[];
+  /** Only masters of 0.7.0 read it, and may reject a request without it. */
+  readonly takesSettings?: true;
 }
+
+/** The fields of a `JoinRequest` that describe this program. */
+export const JOINING_PROGRAM = { version: VERSION, releases: RELEASES, takesSettings: true } as const;
 
 /** Everything that a joining master needs to add itself to the store. */
 export interface JoinGrant {
   readonly authorities: Authorities;
-  /** Absent until all masters are newer than 0.2.0. */
+  /** Absent until the masters of a directory without such a record have agreed on one. */
   readonly settings?: ClusterSettings | undefined;
   /** The client URLs of the voters. */
   readonly endpoints: readonly string[];

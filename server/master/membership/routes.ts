@@ -2,8 +2,8 @@ import type { AuditLog } from '../../../apiserver/audit/audit-log.ts';
 import { readPause } from '../../../apiserver/controller-runner/operator-pause.ts';
 import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply, textReply } from '../../../apiserver/handlers/reply.ts';
-import { DEFAULT_RELEASE } from '../../../apiserver/scheme/releases.ts';
 import { pemBlocks } from '../../../base/pem.ts';
+import { describeUnsupported, isUnsupported, VERSION } from '../../../base/version.ts';
 import { urlFault } from '../../../config/flag.ts';
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
@@ -83,7 +83,7 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
         typeof found === 'boolean' ? json({ isPaused: found }) : textReply(found.code, found.message),
       );
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
-    return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.clock.wallMs() }));
+    return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.clock.wallMs(), version: VERSION }));
   };
 }
 
@@ -166,9 +166,10 @@ const json = (body: Greeting | JoinGrant | PauseReport): Reply =>
 async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undefined> {
   try {
     const body = JSON.parse((await request.body()).toString()) as JoinRequest;
-    const texts = [body.peerUrl, ...body.names, ...Object.values(body.shared), ...(body.releases ?? [])];
-    const isTyped = Array.isArray(body.names) && texts.every((text) => typeof text === 'string');
-    return isTyped && urlFault(body.peerUrl) === undefined ? body : undefined;
+    const { peerUrl, names, shared, releases = [], version = '' } = body;
+    const texts = [peerUrl, version, ...names, ...Object.values(shared), ...releases];
+    const isTyped = Array.isArray(names) && texts.every((text) => typeof text === 'string');
+    return isTyped && urlFault(peerUrl) === undefined ? body : undefined;
   } catch {
     return undefined;
   }
@@ -176,18 +177,18 @@ async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undef
 
 /** Returns the first setting in which the joining master contradicts the cluster. */
 function mismatchOf(host: SettingsCopy & Pick<JoinHost, 'peerUrl'>, joiner: JoinRequest): string | undefined {
+  // Releases 0.4.0 to 0.7.0 send the same request, so only the members can tell those apart.
+  if (joiner.releases === undefined || isUnsupported(joiner.version ?? '')) return describeUnsupported('this machine');
   for (const [name, value] of Object.entries(host.shared)) {
     const given = joiner.shared[name];
     if (given !== undefined && given !== value)
       return `--${name} is ${given}, but ${value} in the cluster; omit the flag to use the cluster's value`;
   }
   const release = releaseIn(host.settings?.values ?? {});
-  if (!(joiner.releases ?? [DEFAULT_RELEASE]).includes(release))
+  if (!joiner.releases.includes(release))
     return `the cluster serves Kubernetes ${release}; install the other masters' version of Keelson on this machine`;
-  if (!joiner.takesSettings && (host.settings?.keys.all.length ?? 0) > 0)
-    return 'the cluster uses --secrets-encryption; upgrade Keelson on this machine';
-  // A master that takes the settings compares the keys itself.
-  if (joiner.encrypts !== host.encrypts && !(joiner.takesSettings && host.settings))
+  // A joining master that gets the settings compares the keys itself.
+  if (joiner.encrypts !== host.encrypts && host.settings === undefined)
     return `the cluster runs ${host.encrypts ? 'with' : 'without'} --encryption-provider-config, and all masters must agree`;
   const isLocal = (url: string): boolean => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, ''));
   if (isLocal(joiner.peerUrl) === isLocal(host.peerUrl)) return undefined;

@@ -170,9 +170,7 @@ async function assertMastersKeepAccess({ kv, clock }: RolloutIo, revocations: re
   const names = reports.filter(({ report }) => report !== undefined && covers(report.admin)).map(({ name }) => name);
   const unreported = reports.find(({ report }) => report === undefined);
   if (isOfAdmin && unreported !== undefined)
-    throw createFailure(
-      `${unreported.name} has not reported its own certificate; start or upgrade it. Nothing was revoked`,
-    );
+    throw createFailure(`${unreported.name} has not reported its own certificate; start it. Nothing was revoked`);
   if (names.length > 0)
     throw createFailure(
       `this could lock out the commands of ${names.join(', ')}. Run keelson certs rotate there. Then name the old certificate, or a time before that with --before. Nothing was revoked`,
@@ -200,6 +198,6 @@ async function untilEnforced(io: RolloutIo): Promise<void> {
   await readClusterWhen(io, {
     findAwaited: (state) => describeAwaited({ ...state, records }, 'revocation'),
     explain: (awaited) =>
-      `${UNCONFIRMED}: ${awaited}. A master that is down enforces it when it returns. Stop one that is cut off, and upgrade one of release 0.3.0`,
+      `${UNCONFIRMED}: ${awaited}. A master that is down enforces it when it returns. Stop one that is cut off`,
   });
 }

@@ -27,7 +27,7 @@ interface RolloutRules extends Signs {
   findObstacle?(master: MasterState, sealKey: string): string | undefined;
 }
 
-const UNREPORTED = 'is still starting, or must be upgraded first';
+const UNREPORTED = 'is still starting';
 
 /**
  * Returns the rules for a change of the settings, or for an upgrade. An API server need not be ready for a change,
@@ -106,7 +106,7 @@ export type Lasting = RolloutKind | 'join';
 /**
  * A join takes the lock before it reads the rollouts' targets, and the write of a target compares the lock, so one of
  * the two notices the other. A promotion may still arrive when the lock has expired, but not once the announcement is
- * cleared. Releases since 0.4.0 join in this order.
+ * cleared.
  */
 const JOIN: Signs = {
   fences: [LOCK, LEARNER],

@@ -12,6 +12,7 @@ import type { Host } from '../../host/host.ts';
 import { defaultShared } from '../state/derived-settings.ts';
 import { type MasterMachine, type MasterRecord, pathsOf } from '../state/directory.ts';
 import { RELEASE_FLAG, requireRelease, withoutRelease } from '../state/settings/release.ts';
+import { withoutRetired } from '../state/settings/retired.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { CLUSTER_NAMES, effectiveValues, inheritedValues } from '../state/settings/topics.ts';
 import {
@@ -74,7 +75,7 @@ export const initialSettings = (shared: MasterRecord['shared']): ClusterSettings
   keys: NO_KEYS,
 });
 
-/** Returns the values that `master.json` and older masters know. */
+/** Returns the values that `master.json` records. */
 export const sharedOf = (values: Values): MasterRecord['shared'] =>
   Object.fromEntries(Object.keys(defaultShared()).map((name) => [name, textIn(values, name)]));
 
@@ -89,7 +90,8 @@ export async function resolveSettings(
   checkEncryption(values);
   const folder = { directory, disk: host.disk };
   await host.disk.makeDirectory(directory);
-  const inherited = { ...sharedOf(values), ...inheritedValues(withoutRelease(cluster.values), overrides) };
+  const stored = withoutRelease(withoutRetired(cluster.values));
+  const inherited = { ...sharedOf(values), ...inheritedValues(stored, overrides) };
   const texts = new Map<string, string>([[RELEASE_FLAG, release]]);
   for (const [name, value] of Object.entries(inherited)) {
     if (given.has(name as SettingName) || name === PROVIDER_CONFIG) continue;

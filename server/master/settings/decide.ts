@@ -31,7 +31,7 @@ export function decideUpdate(view: View, copy: ClusterSettings): RecordUpdate | 
   if (state.masters.length === 0) return undefined;
   if (versions?.change !== undefined) return concludeChange(view, versions.current, versions.change);
   const running = state.masters.map(({ report }) => openReport(report, sealKey)).filter((each) => each !== undefined);
-  // A master is of an older version, or at another stage of a CA rotation.
+  // A master has not reported yet, or is at another stage of a CA rotation.
   if (running.length < state.masters.length) return undefined;
   if (state.record !== undefined && versions === undefined) return reseal(state, copy);
   if ((state.record?.version ?? 0) !== copy.version) return undefined;

@@ -7,7 +7,7 @@ import { MASTER_LIMITS } from '../state/limits.ts';
 import { readCopy } from '../state/settings/copy.ts';
 import { openRecord, openReport } from '../state/settings/record.ts';
 import { RELEASE_FLAG, RELEASE_KEY } from '../state/settings/release.ts';
-import { CLUSTER_NAMES, mustAgree, sharesTopicOf } from '../state/settings/topics.ts';
+import { CLUSTER_NAMES, mustAgree } from '../state/settings/topics.ts';
 import type { Value } from '../state/settings/values.ts';
 import { memberResponds, onStore } from '../state/store-client.ts';
 import { initialSettings } from './convert.ts';
@@ -41,14 +41,13 @@ export async function listSettings(machine: MasterMachine): Promise<Listing> {
   const { version, values } =
     openRecord(state?.record, sealKey)?.current ?? readCopy(machine)?.settings ?? initialSettings(shared);
   const masters = (state?.masters ?? []).map((master) => ({ ...master, running: openReport(master.report, sealKey) }));
-  const isShared = (name: string): boolean => masters.every(({ report }) => sharesTopicOf(report, name));
   const valueIn = (name: SettingName): Value | undefined => values[name === RELEASE_FLAG ? RELEASE_KEY : name];
   const settings = [...CLUSTER_NAMES, RELEASE_FLAG as SettingName].sort().map((name) => ({
     name,
     value: formatValue(name, valueIn(name)),
     source: valueIn(name) === undefined ? 'default' : 'cluster',
     masters: masters.flatMap(({ name: master, report, running }) => {
-      const differs = isShared(name) && mustAgree(name) && !isDeepStrictEqual(running?.[name], values[name]);
+      const differs = mustAgree(name) && !isDeepStrictEqual(running?.[name], values[name]);
       const source = report?.sources[name];
       if (running === undefined || (source === undefined && !differs)) return [];
       return [
@@ -68,7 +67,7 @@ export async function listSettings(machine: MasterMachine): Promise<Listing> {
     ...(state === undefined ? ["no majority of the masters responds; this is this master's copy"] : []),
     ...masters
       .filter(({ running }) => !running)
-      .map(({ name }) => `${name} has not reported its settings; it is starting, or is not upgraded`),
+      .map(({ name }) => `${name} has not reported its settings; it may be starting`),
   ];
   return { version, settings, warnings };
 }

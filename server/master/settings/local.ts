@@ -181,8 +181,8 @@ export function writeCopy(
 }
 
 /**
- * Returns the valid setting names in a file. The file is a plain array without a checksum, so that release 0.3.0 can
- * read it. `recallCommon` replaces a damaged one.
+ * Returns the valid setting names in a file. The file is a plain array without a checksum. `recallCommon` replaces a
+ * damaged one.
  */
 function readCommon(path: string, files: FileReader): readonly string[] {
   const text = readTextIfAny(path, files) ?? '';

@@ -16,7 +16,7 @@ import {
   type SettingsState,
 } from '../state/settings/record.ts';
 import { areKeysSettled, encryptionConfigOf } from '../state/settings/secret-keys.ts';
-import { effectiveValues, inheritedValues, mustAgree, sharesTopicOf } from '../state/settings/topics.ts';
+import { effectiveValues, inheritedValues, mustAgree } from '../state/settings/topics.ts';
 import {
   type ClusterSettings,
   differingNames,
@@ -156,16 +156,13 @@ export class SettingsReconciler {
     if (own === undefined) return false;
     const overrides = this.#host.overrides();
     const values = effectiveValues(this.#running.values, overrides);
-    // During an upgrade, a new topic cannot become the cluster's yet, so a difference in it is no problem.
-    const others = state.masters.filter((master) => master !== own);
-    const isShared = (name: string): boolean => others.every((other) => sharesTopicOf(other.report, name));
     const report = {
       topics: Object.keys(TOPICS),
       releases: RELEASES,
       version: this.#running.version,
       isProven: this.#host.isProven(),
       sources: overrides.sources,
-      differences: differingNames(values, this.#running.values).filter((name) => mustAgree(name) && isShared(name)),
+      differences: differingNames(values, this.#running.values).filter(mustAgree),
     };
     const stored = { ...own.report, sealed: openReport(own.report, sealKey) };
     if (isDeepStrictEqual(stored, { ...report, sealed: values })) return false;

@@ -11,6 +11,7 @@ import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from 
 import { findCluster, type JoinTarget, requestGrant } from '../membership/client.ts';
 import { type JoinInput, readJoinInput } from '../membership/input.ts';
 import type { PresharedToken } from '../membership/preshared-token.ts';
+import { JOINING_PROGRAM } from '../membership/protocol.ts';
 import { meetMasters } from '../membership/rendezvous.ts';
 import { captureOverrides, checkEncryption } from '../settings/convert.ts';
 import { describeHarm, findOwnHarm } from '../settings/start-check.ts';
@@ -168,8 +169,7 @@ async function planJoining(
     peerUrl: base.peerUrl,
     shared: givenShared(command.settings),
     encrypts: command.settings.has(PROVIDER_CONFIG),
-    takesSettings: true,
-    releases: RELEASES,
+    ...JOINING_PROGRAM,
   };
   const {
     authorities,

@@ -27,13 +27,13 @@ export interface ServerReadiness {
 
 /** What a master reports about itself. */
 export interface Health extends ServerReadiness {
-  /** The public key of its process, so that the report does not count for a later one, which may write none. */
+  /** The public key of its process, so that the report does not count for a later one. */
   readonly recipient: string;
   /** The last error of each reconciler that keeps failing, by name. */
   readonly failing: Readonly<Record<string, string>>;
 }
 
-/** Each master's health, by peer URL. A master of release 0.4.0 writes none. */
+/** Each master's health, by peer URL. */
 export const HEALTH = new StoreRecord<Health>('health');
 
 /** A voter with its reports. Each is undefined if the master has not written it. */

@@ -96,7 +96,7 @@ export const machineAt = (host: Host, root: string): MasterMachine => ({ ...host
 /** A `pki/`, which may be a copy outside a master's directory. */
 export type PkiFolder = Pick<MasterPaths, 'pki' | 'files'>;
 
-/** A record as it is on disk. Releases up to 0.3.0 write no `stamp`, and keep one that they find. */
+/** A record as it is on disk. Releases up to 0.3.0 wrote no `stamp`. */
 interface StoredRecord extends MasterRecord {
   /** `id` is random for each directory, and `serial` counts the changes. */
   readonly stamp?: { readonly id: string; readonly serial: number } | undefined;

@@ -23,7 +23,7 @@ export interface KmsRecord {
   readonly question?: KeySample | undefined;
 }
 
-/** A record for each KMS provider, by its `kmsIdOf`. Masters of release 0.5.0 write none. */
+/** A record for each KMS provider, by its `kmsIdOf`. */
 export const KMS_RECORDS = new StoreRecord<KmsRecord>('kms');
 
 /** Returns the id of a provider's record. */

@@ -89,7 +89,7 @@ export interface RevocationReport {
 }
 
 export const REVOCATIONS = new StoreRecord<readonly Revocation[]>('revocations');
-/** Each master's report, by peer URL. A master of release 0.3.0 writes none. */
+/** Each master's report, by peer URL. */
 export const REVOCATION_REPORTS = new StoreRecord<RevocationReport>('revocationReports');
 
 /** Returns the recorded certificates, including those that have just expired. Errors: StoreError. */

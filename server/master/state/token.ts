@@ -27,7 +27,7 @@ export interface StoredToken {
   readonly sealedProofKey?: string;
 }
 
-/** The expiry of a token that does not expire. Older versions need a valid date. */
+/** The expiry of a token that does not expire. It is a valid date, so that readers need no special case. */
 export const NEVER_MS = Date.UTC(9999, 0);
 
 /** Outside the API servers' prefix, so that no permission in Kubernetes can read or create a master's token. */

@@ -290,7 +290,7 @@ function diagnoseRotation({
   return problemOf(
     'ca-rotation',
     `${problem}: it is at step ${step} of 3${waiting}`,
-    'the masters restart their API servers in turn, and continue by themselves; start or remove masters that stay down. With masters of 0.4.0, repeat the command',
+    'the masters restart their API servers in turn, and continue by themselves; start or remove masters that stay down',
   );
 }
 

@@ -36,7 +36,6 @@ import {
   type Observation,
   type OtherStoreStatus,
 } from './observation.ts';
-import { UNREPORTED_VERSION } from './scrape.ts';
 
 /** A cluster, with what a data directory on this machine says about it. */
 export interface StatusTarget extends StoreTarget {
@@ -95,7 +94,7 @@ export async function observeStore(
   const listed = unsorted.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   const members = await probeMembers(target, listed);
   const leader = leaderOf(members);
-  const notChecked = [...members.flatMap(gapsOf), ...members.flatMap(backupGapsOf)];
+  const notChecked = members.flatMap(gapsOf);
   const endpoints = bestEndpoints(members) ?? target.connection.endpoints;
   return using(target.host.connect({ ...target.connection, endpoints }), async (kv) => {
     const read: Survey['read'] = (subject, work) =>
@@ -147,15 +146,8 @@ async function addProof(backup: BackupStatus | undefined, read: Survey['read']):
   return { ...backup, proof: { ...details, ...backup.proof } };
 }
 
-function gapsOf({ name, metricsError, keelsonVersion, certificate }: MemberStatus): readonly NotChecked[] {
-  if (metricsError !== undefined) return [{ subject: `the metrics of ${name}`, reason: metricsError, failed: true }];
-  if (keelsonVersion !== UNREPORTED_VERSION || certificate === undefined) return [];
-  return [{ subject: `most certificates of ${name}`, reason: 'this version does not report them', failed: false }];
-}
-
-function backupGapsOf({ name, role, backup }: MemberStatus): readonly NotChecked[] {
-  if (role === 'leader' || backup === undefined || backup.shared !== undefined) return [];
-  return [{ subject: `whether ${name} shares the archive`, reason: 'this version does not report it', failed: false }];
+function gapsOf({ name, metricsError }: MemberStatus): readonly NotChecked[] {
+  return metricsError === undefined ? [] : [{ subject: `the metrics of ${name}`, reason: metricsError, failed: true }];
 }
 
 /** Returns the members that served a read, or else all that respond, so that a frozen member fails no check. */

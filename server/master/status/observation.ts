@@ -188,8 +188,8 @@ export interface BackupStatus {
   readonly conflict: boolean;
   /** Whether an object that a restore needs is missing or damaged. */
   readonly broken?: boolean;
-  /** Whether the member leads, or finds the leader's uploads in its archive. Release 0.4.0 does not report it. */
-  readonly shared?: boolean | undefined;
+  /** Whether the member leads, or finds the leader's uploads in its archive. */
+  readonly shared?: boolean;
   /** Absent if the member schedules no proofs. */
   readonly proof?: ProofObservation | undefined;
 }

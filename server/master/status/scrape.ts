@@ -8,9 +8,6 @@ import { MEMBER_NAME } from '../state/keys/credentials.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import type { BackupStatus, MemberMetrics } from './observation.ts';
 
-/** The version of a Keelson member that does not report one. */
-export const UNREPORTED_VERSION = '<=0.2.0';
-
 /** Reads the metrics of the member at `url`, and the clock and certificate that the response reveals. */
 export async function scrapeMember(
   url: string,
@@ -57,8 +54,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
   const failingReconcilers = samplesOf(text, FAILING_METRIC.name).flatMap(([name, value]) => (value === 1 ? name : []));
   const exits = new Map(samplesOf(text, 'keelson_master_part_last_exit_timestamp_seconds'));
   return {
-    keelsonVersion:
-      samplesOf(text, 'keelson_build_info')[0]?.[0] ?? (liveBytes === undefined ? undefined : UNREPORTED_VERSION),
+    keelsonVersion: samplesOf(text, 'keelson_build_info')[0]?.[0],
     nodeVersion: samplesOf(text, 'nodejs_version_info')[0]?.[0],
     quotaShare: quotaBytes > 0 ? usedBytes / quotaBytes : undefined,
     hasShortage: numberOf(text, 'keelson_space_shortage') === 1,
@@ -91,7 +87,7 @@ function parseBackup(text: string): BackupStatus | undefined {
     failing: read('failing') === 1,
     conflict: read('conflict') === 1,
     broken: read('broken') === 1,
-    shared: shared === undefined ? undefined : shared === 1,
+    shared: shared === 1,
     proof: proven === undefined ? undefined : { proven: proven === 1, ageSeconds: read('proof_age_seconds') },
   };
 }

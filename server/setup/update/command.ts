@@ -21,9 +21,10 @@ import { restartForAddress, restartForCa } from './addons.ts';
 import { inspectCredentials, renewCredentials } from './credentials.ts';
 import { decideMove, type Move, withAddresses } from './move.ts';
 import { readRelease, updateNode } from './node.ts';
-import { installationOf, isStaged, runStaged } from './package.ts';
+import { installationOf, installedHome, isStaged, runStaged } from './package.ts';
 import { readPause } from './pause.ts';
 import { planKeelson, planNode } from './plan.ts';
+import { assertSupportedReleases } from './releases.ts';
 import { readPackageFlag, readUpdate, type UpdateRequest } from './request.ts';
 import { isApiReady, underLock } from './restart-lock.ts';
 import { findStale } from './stale.ts';
@@ -48,6 +49,8 @@ export async function update(given: Given, print: Print): Promise<number> {
     if (!facts.isNode || (request.role === 'master' && facts.master === 'none'))
       throw new UsageError(`this machine has lost its node or ${DATA_DIRECTORY}; join it again with keelson setup`);
     const addressed = withAddresses(setup.cluster, request, facts);
+    const own = request.role === 'master' ? readRecord(MASTER)?.apiUrl : undefined;
+    await assertSupportedReleases({ home: installedHome(), apiUrls: addressed.apiUrls.filter((url) => url !== own) });
     const cluster = { ...addressed, release: await readRelease().catch(() => addressed.release) };
     const move = decideMove(setup, addressed);
     const state = { request, facts, cluster, move, credentials: undefined, fresh: { token: '', backupKey: '' } };

@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
+import { isUnsupported, PREVIOUS_RELEASE } from '../../../base/version.ts';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import { onInterrupt } from '../../process/signals.ts';
 import { withLock } from '../apply.ts';
@@ -26,7 +27,7 @@ const TARBALL_PREFIX = '/usr/local';
 export const isStaged = (): boolean => process.argv[1]?.startsWith(`${STAGE}/`) === true;
 
 /** Returns the folder of the installed Keelson. */
-const installedHome = (): string =>
+export const installedHome = (): string =>
   dirname(dirname(realpathSync(locate(SYSTEM_PATH, 'keelson') ?? process.argv[1] ?? '')));
 
 /** Returns the steps that install the unpacked package; none if it is installed completely. Errors: ExitError. */
@@ -99,9 +100,11 @@ async function unpack({ path, format }: PackageFile): Promise<string> {
   });
   const program = `${STAGE}/usr/bin/keelson`;
   if (!existsSync(program)) throw new UsageError(`--package: ${path} is not a package of Keelson`);
-  if (/^ +update\b/m.test(await query(program, 'setup', '--help'))) return program;
-  if (!(await succeeds(program, 'version'))) throw new UsageError(`--package: ${path} does not run on this machine`);
-  throw new UsageError(`--package: ${path} is older than this command; to go back, see docs/operating/upgrading.md`);
+  const version = await query(program, '--version');
+  if (version === '') throw new UsageError(`--package: ${path} does not run on this machine`);
+  if (isUnsupported(version))
+    throw new UsageError(`--package: ${path} is older than ${PREVIOUS_RELEASE}; go back one release at a time`);
+  return program;
 }
 
 /**

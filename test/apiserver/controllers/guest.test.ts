@@ -182,7 +182,7 @@ describe('controllers in a guest', () => {
       return body.includes('workqueue_work_duration_seconds_count{name="probe"} 1') ? body : undefined;
     };
     const metrics = await eventually("the guest's queue is exported", scrape, WAIT);
-    assert.match(metrics, /^keelson_controller_thread_restarts_total 1$/m);
+    assert.match(metrics, /^keelson_controller_restarts_total 1$/m);
     assert.match(metrics, /^workqueue_depth\{name="crd-lifecycle"\}/m);
     assert.equal(metrics.match(/^# TYPE workqueue_depth gauge$/gm)?.length, 1);
   });

@@ -4,7 +4,7 @@ export const KEY_LIMITS = {
   samples: 12,
   /** The seeds that are counted in search of samples. Further ones are ignored. */
   countedSeeds: 256,
-  /** How long a new key waits for masters that give no verdict, because they are down or of an earlier release. */
+  /** How long a new key waits for masters that give no verdict, because they are down. */
   proposalMs: 15_000,
   /** How long a master reuses its verdict on a sample. Each call to a KMS may cost money. */
   verdictMs: 600_000,

@@ -32,9 +32,6 @@ interface Restored extends ObjectSource {
 export async function findKeyObstacle(survey: Survey, restored: Restored): Promise<UsageError | undefined> {
   const { unreadable, workingKeys, outages } = survey;
   const { flags, original, pki } = restored;
-  // A restore with --secrets-encryption=false starts without the keys. Scripts that were written for release 0.5.0
-  // rely on that, because it had no flag to give keys up.
-  if (flags[SECRETS_ENCRYPTION] === null) return undefined;
   const locked = unreadable.filter(lacksKey);
   const rest = locked.length > KEY_LIMITS.namedObjects ? ' (--restore with --dry-run lists all)' : '';
   const cost = locked.length === 0 ? 'no object' : nameObjects(locked) + rest;

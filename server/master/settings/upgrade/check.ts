@@ -4,7 +4,7 @@ import { callerResource } from '../../../../apiserver/accounts/parties.ts';
 import { KINDS } from '../../../../apiserver/api/kinds.ts';
 import { DEFAULT_FEATURES } from '../../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../../apiserver/scheme/lists.ts';
-import { DEFAULT_RELEASE, minorOf, RELEASES, type Release } from '../../../../apiserver/scheme/releases.ts';
+import { minorOf, RELEASES, type Release } from '../../../../apiserver/scheme/releases.ts';
 import { messageOf } from '../../../../base/error-message.ts';
 import type { UsageReport } from '../../../../base/usage-report.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
@@ -82,7 +82,7 @@ async function checkMasters(
     const answer = usage.get(name);
     if (!(await io.responds(clientUrls))) return `it does not respond; start it, or run keelson cluster remove ${name}`;
     if (obstacle !== undefined) return `it ${obstacle}`;
-    if (!(report?.releases ?? [DEFAULT_RELEASE]).includes(target))
+    if (!report?.releases?.includes(target))
       return `its Keelson cannot serve Kubernetes ${target}; install the version of this command`;
     if (answer === undefined || isReport(answer)) return undefined;
     return `its API server does not answer: ${answer.problem}`;
@@ -137,7 +137,7 @@ export async function objectsOf(
 function findCallers(answers: readonly (UsageReport | UsageGap)[], transition: Transition): readonly Finding[] {
   const lost = KINDS.filter((kind) => goesAway(kind, transition)).map(callerResource);
   const calls = answers
-    .flatMap((answer) => (isReport(answer) ? (answer.callers ?? []) : []))
+    .flatMap((answer) => (isReport(answer) ? answer.callers : []))
     .filter(({ resource }) => lost.includes(resource));
   return Array.from(
     groupBy(calls, ({ user }) => user),

@@ -20,7 +20,7 @@ export interface Rotation {
   readonly envelopes?: Readonly<Record<string, Envelope>>;
   /** Set when the tokens have been deleted after the last stage. */
   readonly isComplete?: boolean;
-  /** Why the masters have stopped it; null once a command has resumed it. Release 0.4.0 ignores this. */
+  /** Why the masters have stopped it; null once a command has resumed it. */
   readonly stopped?: string | null;
 }
 

@@ -5,7 +5,7 @@ import type { ClusterSettings } from './values.ts';
 
 /** A master's copy of the cluster's settings. It is stored with the keys, so that an encrypted archive has it. */
 export interface SettingsCopy {
-  /** `shared` and `encrypts` are the only fields that a master of release 0.2.0 reads and writes. */
+  /** `shared` and `encrypts` are the only fields in a copy of release 0.2.0. */
   readonly shared: MasterRecord['shared'];
   readonly encrypts: boolean;
   readonly settings?: ClusterSettings | undefined;

@@ -32,9 +32,9 @@ export interface Report {
   /** Whether its API server has been ready with its own settings. */
   readonly isProven: boolean;
   readonly sources: Overrides['sources'];
-  /** The topics that its release shares. A master of 0.3.0 does not list them. */
+  /** The topics that its release shares. Only masters of 0.7.0 read it. */
   readonly topics?: readonly string[];
-  /** The Kubernetes releases that it can serve. A master of 0.3.0 does not list them. */
+  /** The Kubernetes releases that it can serve. Absent in a stored report of 0.3.0. */
   readonly releases?: readonly string[];
   /** The settings in which it differs from that version. */
   readonly differences: readonly string[];
@@ -42,7 +42,7 @@ export interface Report {
   readonly sealed: string;
 }
 
-/** A voter, and its report unless it has never run a version that writes one. */
+/** A voter, and its report unless it has not written one yet. */
 export interface ReportingMaster {
   readonly name: string;
   /** Whether it is the member that was asked. */

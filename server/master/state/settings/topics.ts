@@ -37,12 +37,6 @@ function rulesOf(name: string): (typeof TOPICS)[Topic] | undefined {
   return topic && TOPICS[topic];
 }
 
-const NEWER_THAN_0_3_0: readonly string[] = ['api', 'controllers', 'kubelets'];
-
-/** Reports whether the master that wrote a report treats a setting as the cluster's. */
-export const sharesTopicOf = (report: { readonly topics?: readonly string[] } | undefined, name: string): boolean =>
-  report?.topics?.includes(topicOf(name)) ?? !NEWER_THAN_0_3_0.includes(topicOf(name));
-
 /** Pairs of groups that exclude each other. */
 const ALTERNATIVES: readonly (readonly [readonly string[], readonly string[]])[] = [
   [['authentication-config'], settingNames(({ group }) => group === SETTINGS['oidc-issuer-url'].group)],
