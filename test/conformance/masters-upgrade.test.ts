@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { chmod, cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
@@ -9,8 +9,8 @@ import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
 import { output, type Running, run } from '../kit/process.ts';
-import { LATEST_RELEASE, type Release } from '../kit/releases.ts';
-import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
+import { LATEST_RELEASE } from '../kit/releases.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
@@ -23,8 +23,6 @@ import { bootSystem, SYSTEM_PATH } from './system-host.ts';
  * other.
  */
 
-/** The masters of 0.2.0 are one process, and have no record of the cluster's settings. */
-const OLD_RELEASES = variants<Release>([LATEST_RELEASE, '0.2.0']);
 /** The hosts are in other network namespaces, so each attempt starts a process. */
 const RETRY = { timeoutMs: 2 * WAIT.timeoutMs, everyMs: 5000 };
 const PACKAGE = `keelson-${VERSION}.tgz`;
@@ -66,20 +64,15 @@ test('the package is built, and installed in a project', async () => {
   for (const { home } of masters) await cp(at(`project/${PACKAGE}`), join(home, PACKAGE));
 });
 
-for (const release of OLD_RELEASES) {
-  test(`three masters of ${release} are upgraded one at a time under load, and no request fails`, (t) =>
-    upgradeUnderLoad(t, release));
+test('three masters of the previous release are upgraded in turn under load, and no request fails', upgradeUnderLoad);
 
-  test(`every write of the upgrade from ${release} was stored, encrypted, archived and audited`, () =>
-    checkWrites(release));
+test('every write of the upgrade was stored, encrypted, archived and audited', checkWrites);
 
-  test(`the service and its data are removed after the upgrade from ${release}`, async () => {
-    await Promise.all(
-      masters.map((on) => reader.follow('reference/without-setup.md#Remove the service and its data', { on })),
-    );
-    for (const name of ['archive', 'pki']) await rm(at(name), { recursive: true });
-  });
-}
+test('the service and its data are removed', async () => {
+  await Promise.all(
+    masters.map((on) => reader.follow('reference/without-setup.md#Remove the service and its data', { on })),
+  );
+});
 
 test('erased machines form a new cluster with the unattended file and the shipped unit', async () => {
   const unattended = 'reference/without-setup.md#Unattended set-up';
@@ -128,9 +121,9 @@ test('the program is removed', async () => {
   for (const place of [installing, 'operating/systemd.md']) assert.deepEqual(reader.skipped(place), []);
 });
 
-async function upgradeUnderLoad(t: TestContext, release: Release): Promise<void> {
-  await startOldMasters(release);
-  const load = await startLoad(t, at(`${release}/dist/cli/main.js`));
+async function upgradeUnderLoad(t: TestContext): Promise<void> {
+  await startOldMasters();
+  const load = await startLoad(t, at('previous/dist/cli/main.js'));
   const names = (): readonly string[] => load.output().split('\n').slice(0, -1);
   const progress = async (): Promise<void> => {
     const wanted = names().length + 8;
@@ -139,15 +132,12 @@ async function upgradeUnderLoad(t: TestContext, release: Release): Promise<void>
   };
   t.after(() => load.stop());
   await progress();
-  // The notes for version 0.2.0 name these flags.
-  const store = `--endpoints https://10.0.0.1:2379 --cacert ${DATA}/pki/store-ca.crt --cert ${DATA}/pki/store-client.crt --key ${DATA}/pki/store-client.key`;
-  const snapshot = `${release}.db ${release === '0.2.0' ? store : `--data-dir ${DATA}`}`;
-  const replace = { status: `status --data-dir ${DATA}`, 'before.db': snapshot };
+  const replace = { status: `status --data-dir ${DATA}`, 'before.db': `before.db --data-dir ${DATA}` };
   await eventually('health', () => reader.follow('operating/upgrading.md#Prepare', { replace, only: /status/ }), RETRY);
   await reader.follow('operating/upgrading.md#Prepare', { replace, only: /^(?!.*status)/ });
   for (const on of masters) {
     await upgrade(on);
-    await assertProcesses(on, release);
+    await assertProcesses(on);
     await progress();
   }
   const status = await eventually(
@@ -180,7 +170,7 @@ async function upgrade(on: Machine): Promise<void> {
   assert.deepEqual(reader.skipped(place), []);
 }
 
-async function checkWrites(release: Release): Promise<void> {
+async function checkWrites(): Promise<void> {
   const list = `'${client('KUBECTL')}' --kubeconfig=${DATA}/kubeconfig get secrets -o name`;
   for (const master of masters) assert.deepEqual((await reader.type(master, list)).match(/(?<=secret\/).*/g), written);
   const store = ({ host }: Machine, path: string): string =>
@@ -191,7 +181,7 @@ async function checkWrites(release: Release): Promise<void> {
   });
   const { kvs, header } = JSON.parse(await reader.type(first, `${store(first, '/v3/kv/range')} -d '${range}'`));
   const prefixes = kvs.map(({ value }: { value: string }) => atob(value).slice(0, 18));
-  assert.deepEqual([...new Set(prefixes)], [release === '0.2.0' ? 'k8s:enc:aescbc:v1:' : 'k8s:enc:aesgcm:v1:']);
+  assert.deepEqual([...new Set(prefixes)], ['k8s:enc:aesgcm:v1:']);
   const isArchived = async (): Promise<boolean> => {
     const pages = await Promise.all(masters.map((master) => reader.type(master, store(master, '/metrics'))));
     const revisions = pages.map((page) => Number(/^keelson_backup_revision (.*)/m.exec(page)?.[1]));
@@ -213,21 +203,16 @@ function settingsIn(place: string): readonly string[] {
   return lines.map((line) => line.replace(/#.*/, '').trim());
 }
 
-/**
- * Starts masters with today's unit and with flags, because 0.2.0 shipped no unit and read no file. Later releases get
- * the encryption and the API-server processes that `keelson setup` configures.
- */
-async function startOldMasters(release: Release): Promise<void> {
+/** Starts masters with their own unit, and the encryption and API-server processes that `keelson setup` configures. */
+async function startOldMasters(): Promise<void> {
   await writeFiles();
   // The service's user may be unable to read the checkout.
-  await output(run('cp', ['-R', await buildRelease(release), at(release)], WAIT));
-  await output(run('chmod', ['-R', 'a+rX', at(release)], WAIT));
-  const unit = await readFile('packaging/keelson-server.service', 'utf8');
+  await output(run('cp', ['-R', await buildRelease(LATEST_RELEASE), at('previous')], WAIT));
+  await output(run('chmod', ['-R', 'a+rX', at('previous')], WAIT));
+  const unit = await readFile(at('previous/packaging/keelson-server.service'), 'utf8');
   const flags = [
     `--data-dir=${DATA} --shutdown-delay-duration=2s`,
-    release === '0.2.0'
-      ? `--encryption-provider-config=${at('encryption.yaml')}`
-      : '--secrets-encryption --apiserver-workers=2',
+    '--secrets-encryption --apiserver-workers=2',
     `--audit-policy-file=${at('policy.yaml')} --audit-log-path=${DATA}/audit.log ${BACKUP}`,
   ];
   let args: readonly string[] = ['server', '--init', '--service-cluster-ip-range=10.200.0.0/24'];
@@ -238,20 +223,20 @@ async function startOldMasters(release: Release): Promise<void> {
       master,
       `mkdir -p /usr/local/lib/node_modules
       rm -rf /usr/local/lib/node_modules/keelson /usr/local/bin/keelson
-      ln -s '${at(release)}' /usr/local/lib/node_modules/keelson
+      ln -s '${at('previous')}' /usr/local/lib/node_modules/keelson
       ln -s ../lib/node_modules/keelson/dist/cli/main.js /usr/local/bin/keelson
       useradd --system --user-group keelson
-      install -d -o keelson ../archive '${at(release)}/dist/bundle/caches'
+      install -d -o keelson ../archive '${at('previous')}/dist/bundle/caches'
       cp ../keelson-server.service /etc/systemd/system
       systemctl enable --now keelson-server`,
     );
-    await assertProcesses(master, release);
+    await assertProcesses(master);
     if (master === first) args = joinArgs(await reader.type(first, `keelson token create --data-dir=${DATA}`));
   }
 }
 
-async function assertProcesses(master: Machine, release: Release): Promise<void> {
-  if (release !== '0.2.0') assert.equal(await reader.type(master, "pgrep --count --full '^keelson: apiserver'"), '2\n');
+async function assertProcesses(master: Machine): Promise<void> {
+  assert.equal(await reader.type(master, "pgrep --count --full '^keelson: apiserver'"), '2\n');
 }
 
 /** Starts the writers behind the balancer of `program`. */
@@ -266,16 +251,8 @@ async function startLoad(t: TestContext, program: string): Promise<Running> {
 }
 
 async function writeFiles(): Promise<void> {
-  const createKey = (): string => randomBytes(32).toString('base64');
   await chmod(folder.path, 0o755);
-  await writeFile(at('backup.key'), createKey());
-  await writeFile(
-    at('encryption.yaml'),
-    `apiVersion: apiserver.config.k8s.io/v1
-kind: EncryptionConfiguration
-resources: [{ resources: [secrets], providers: [{ aescbc: { keys: [{ name: one, secret: "${createKey()}" }] } }] }]
-`,
-  );
+  await writeFile(at('backup.key'), randomBytes(32).toString('base64'));
   await writeFile(
     at('policy.yaml'),
     'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: Metadata, verbs: [update] }]\n',

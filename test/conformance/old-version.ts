@@ -3,11 +3,11 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BUILD_TIMEOUT_MS, buildOnce } from '../kit/build-cache.ts';
 import { output, run } from '../kit/process.ts';
-import { RELEASES, type Release } from '../kit/releases.ts';
+import { LATEST_RELEASE, RELEASES, type Release } from '../kit/releases.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
-/** Returns the path of a release's program. */
+/** Returns the path of a release's program. Tests build only `LATEST_RELEASE`; the writers of fixtures build others. */
 export async function releaseProgram(release: Release): Promise<string> {
   return join(await buildRelease(release), 'dist', 'cli', 'main.js');
 }
@@ -27,17 +27,12 @@ export async function buildRelease(release: Release): Promise<string> {
   });
 }
 
-/** Returns a folder with the Debian package of a release, which includes this Node. Packages exist since 0.4.0. */
-export async function buildReleasePackage(release: Release): Promise<string> {
-  const key = `${await keyOf(release)}-${process.version}`;
-  return buildOnce({ name: `package-${release}`, key }, async (folder) => {
-    const checkout = await buildRelease(release);
-    // 0.4.0 ignores --only, and spends most of its time on compression. These edits change no installed file.
-    const tool = await readFile(join(checkout, 'tools', 'package.mjs'), 'utf8');
-    const faster = tool.replace('[writeArchive(), ', '[').replace("'-Zgzip', '-z6'", "'-Znone'");
-    await writeFile(join(checkout, 'tools', 'package-deb.mjs'), faster);
-    await runIn(checkout, [process.execPath, 'tools/package-deb.mjs', folder, '--only=deb']);
-  });
+/** Returns a folder with the previous release's chart, and its Debian package and image, which include this Node. */
+export async function buildPreviousPackages(): Promise<string> {
+  const key = `${await keyOf(LATEST_RELEASE)}-${process.version}`;
+  return buildOnce({ name: `package-${LATEST_RELEASE}`, key }, async (folder) =>
+    runIn(await buildRelease(LATEST_RELEASE), [process.execPath, 'tools/package.mjs', folder, '--only=deb,image']),
+  );
 }
 
 async function keyOf(release: Release): Promise<string> {

@@ -4,12 +4,13 @@ import { after, test } from 'node:test';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { LOOPBACK } from '../kit/hosts.ts';
 import { Machine, startBalancer, WAIT } from '../kit/masters.ts';
-import { output, type Running, run, start } from '../kit/process.ts';
+import { output, type Running, start } from '../kit/process.ts';
+import { LATEST_RELEASE } from '../kit/releases.ts';
 import { eventually } from '../kit/wait.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
 import { releaseProgram } from './old-version.ts';
 
-/** Three masters of 0.3.0 go to this version, to Kubernetes 1.37 and back, under load. The tests build on each other. */
+/** Three masters go from Kubernetes 1.36 to 1.37 and back, under load. The tests build on each other. */
 
 const PAGE = 'operating/upgrading-kubernetes.md';
 const SETS = '/apis/apps/v1/namespaces/default/statefulsets';
@@ -17,16 +18,15 @@ const RULES = '/apis/resource.k8s.io/v1/devicetaintrules';
 
 const folder = await temporaryFolder();
 const at = (name: string): string => join(folder.path, name);
-const OLD = await releaseProgram('0.3.0');
 const machines = await Promise.all(
-  ['m1', 'm2', 'm3', 'm4'].map((name) =>
+  ['m1', 'm2', 'm3'].map((name) =>
     Machine.onLoopback(at(name), { flags: [`--name=${name}`, '--shutdown-delay-duration=2s'] }),
   ),
 );
-const [first, second, third, spare] = machines as [Machine, Machine, Machine, Machine];
+const [first, second, third] = machines as [Machine, Machine, Machine];
 const masters = [first, second, third];
 const clients: Running[] = [];
-let apisOfOld: readonly string[] = [];
+let apisBefore: readonly string[] = [];
 const stopAll = () =>
   Promise.all([...clients, ...machines.map(({ server }) => server)].map((one) => one?.stop('SIGKILL')));
 after(() => stopAll().then(folder.remove));
@@ -47,14 +47,6 @@ async function follow(heading: string): Promise<void> {
     const isBlocked = step.shown.some((line) => line.startsWith('blocker: '));
     assertAsShown(step, stdout + stderr, code === Number(isBlocked) ? 0 : 1);
   }
-}
-
-/** Restarts a master with another package. */
-async function install(master: Machine, program: string, ...flags: readonly string[]): Promise<void> {
-  await master.server?.stop('SIGTERM', WAIT.timeoutMs);
-  master.program = program;
-  await master.start([...master.argsWith(first), ...flags]);
-  await progress();
 }
 
 async function progress(): Promise<void> {
@@ -97,11 +89,10 @@ const statefulSet = (name: string, rollingUpdate: object): object => ({
   },
 });
 
-test('a new package and a file that names 1.37 do not change the API', async () => {
-  for (const master of masters) {
-    master.program = OLD;
-    await master.start([...master.argsWith(first), ...(master === first ? ['--cluster-cidr=10.244.0.0/16'] : [])]);
-  }
+test('a flag or a setting that names 1.37 does not change the API', async () => {
+  await first.start([...first.argsWith(first), '--cluster-cidr=10.244.0.0/16', '--emulated-version=1.36']);
+  await second.start([...second.argsWith(first), '--emulated-version=1.37']);
+  await third.start(third.argsWith(first));
   const balancer = await startBalancer(
     LOOPBACK,
     masters.map(({ url }) => url),
@@ -109,16 +100,11 @@ test('a new package and a file that names 1.37 do not change the API', async () 
   const load = [join(import.meta.dirname, 'masters-upgrade-load.js'), join(first.dataDir, 'pki'), balancer.url];
   clients.push(balancer, LOOPBACK.start(process.execPath, load));
   await progress();
-  apisOfOld = await listApis(first);
-  await install(first, KEELSON, '--emulated-version=1.37');
+  apisBefore = await listApis(first);
   assert.match(
-    first.server?.errors() ?? '',
+    second.server?.errors() ?? '',
     /--emulated-version=1\.37 has no effect: the cluster serves Kubernetes 1\.36/,
   );
-  const { findings } = JSON.parse((await keelson('upgrade', '--to=1.37', '-o', 'json')).stdout);
-  assert.deepEqual(findings.map(({ subject }: { subject: string }) => subject).sort(), ['master m2', 'master m3']);
-  await install(second, KEELSON, '--emulated-version=1.36');
-  await install(third, KEELSON);
   assert.match((await keelson('config', 'set', 'emulated-version=1.37')).stderr, /run keelson upgrade --to/);
   assert.deepEqual(await minors(), ['36', '36', '36']);
   await expectPublished('1.36');
@@ -136,18 +122,12 @@ test('the cluster goes to 1.37 once its kubelets are recent enough', async () =>
   await output(keelson('snapshot', 'save', at('1.37.db')));
 });
 
-test('0.3.0 neither joins that cluster nor starts in it', async () => {
-  spare.program = OLD;
-  const joiner = spare.launch(spare.argsWith(first));
-  assert.equal(await joiner.exited, 1);
-  assert.match(joiner.errors(), /cannot join: the cluster serves Kubernetes 1\.37/);
+test('a master that is down blocks a change, and its flag does not override the release', async () => {
   await third.server?.stop('SIGTERM', WAIT.timeoutMs);
   assert.match((await keelson('upgrade', '--to=1.36')).stdout, /^blocker: master m3: it does not respond/);
-  third.program = OLD;
-  const old = third.launch([...third.argsWith(first), '--emulated-version=1.36']);
-  assert.equal(await old.exited, 2);
-  assert.match(old.errors(), /unknown setting "kubernetes-release"/);
-  await install(third, KEELSON);
+  await third.start([...third.argsWith(first), '--emulated-version=1.36']);
+  assert.deepEqual(await minors([third]), ['37']);
+  await progress();
 });
 
 test('the way back names the objects that need 1.37, and can be repeated after an interruption', async () => {
@@ -166,21 +146,9 @@ test('the way back names the objects that need 1.37, and can be repeated after a
   assert.match(await output(keelson('status')), /Kubernetes: 1\.36\.\n/);
 });
 
-test('0.3.0 can then serve and update every object, and no request has failed', async (t) => {
-  await install(third, OLD);
-  for (const master of [first, third]) assert.deepEqual(await listApis(master), apisOfOld);
-  const file = (name: string): string => join(third.dataDir, 'pki', name);
-  const tls = [
-    `--cacert=${file('store-ca.crt')}`,
-    `--cert=${file('store-client.crt')}`,
-    `--key=${file('store-client.key')}`,
-  ];
-  const check = await run(
-    process.execPath,
-    [OLD, 'check-store', `--endpoints=${third.clientUrl}`, ...tls, '-o', 'json'],
-    WAIT,
-  );
-  assert.deepEqual(JSON.parse(check.stdout).findings, []);
+test('1.36 can then serve and update every object, and no request has failed', async (t) => {
+  for (const master of [first, third]) assert.deepEqual(await listApis(master), apisBefore);
+  assert.deepEqual(JSON.parse((await keelson('check-store', '-o', 'json')).stdout).findings, []);
   const set = await send('GET', `${SETS}/plain`, undefined, third);
   assert.deepEqual(set.spec.updateStrategy.rollingUpdate, { partition: 0 });
   await send('PUT', `${SETS}/plain`, { ...set, spec: { ...set.spec, minReadySeconds: 1 } }, third);
@@ -200,11 +168,12 @@ test('a snapshot of 1.37 is restored as 1.37, also with newer keys and another f
   assert.deepEqual(await minors([restored]), ['37']);
 });
 
-test('a new cluster gets the release of its founder, and a joining master that of the cluster', async () => {
+test("a master that joins one of the previous Keelson gets the founder's release", async () => {
   await stopAll();
   const [founder, joiner] = [await Machine.onLoopback(at('founder')), await Machine.onLoopback(at('joiner'))];
   machines.push(founder, joiner);
-  await founder.start(['server', '--init', '--emulated-version=1.35']);
+  founder.program = await releaseProgram(LATEST_RELEASE);
+  await founder.start(['server', '--init', '--emulated-version=1.35', '--secrets-encryption']);
   // Only 1.35 and 1.36 have this gate.
   await joiner.start([...joiner.argsWith(founder), '--emulated-version=1.37', '--feature-gates=GangScheduling=false']);
   assert.deepEqual(await minors([founder, joiner]), ['35', '35']);
@@ -228,7 +197,7 @@ test('keelson up names the objects of a newer release than it gets', async () =>
   await output(first.kubectl('create -f -', { kubeconfig: at('up/kubeconfig'), input }));
   await newer.stop('SIGTERM', WAIT.timeoutMs);
   assert.match(
-    (await up()).errors(),
+    (await up('--emulated-version=1.36')).errors(),
     /warning: statefulsets\.apps default\/db: .*\n.*need --emulated-version 1\.37: 1;/,
   );
 });

@@ -59,12 +59,10 @@ export const TIMED = [
   'kube-components/node-histories',
   'machines/first-cluster',
   'machines/update',
-  'machines/upgrade',
   'masters-upgrade',
   'real-life',
   'release-upgrade',
   'rolling-restart',
-  'rotation-upgrade',
   'silent-master',
   'status',
 ].map((name) => `conformance/${name}`);

@@ -1,14 +1,24 @@
 import { join } from 'node:path';
 import { VERSION } from '../../../base/version.ts';
+import { LATEST_RELEASE } from '../../kit/releases.ts';
+import { buildPreviousPackages } from '../old-version.ts';
 import { buildPackages } from '../packages.ts';
 
 export const IMAGE = `localhost/keelson:${VERSION}`;
 
-/** Returns the paths of the image's archive and of the packed chart. */
-export async function buildImageAndChart(): Promise<{ readonly image: string; readonly chart: string }> {
-  const folder = await buildPackages();
-  return {
-    image: join(folder, `keelson-${VERSION}-linux-${process.arch}.oci.tar`),
-    chart: join(folder, `keelson-chart-${VERSION}.tgz`),
-  };
+/** The paths of an image's archive and of a packed chart. */
+export interface Built {
+  readonly image: string;
+  readonly chart: string;
 }
+
+/** Returns the image and the chart of this checkout. */
+export const buildImageAndChart = async (): Promise<Built> => pathsIn(await buildPackages(), VERSION);
+
+/** Returns those of the previous release. */
+export const buildPrevious = async (): Promise<Built> => pathsIn(await buildPreviousPackages(), LATEST_RELEASE);
+
+const pathsIn = (folder: string, version: string): Built => ({
+  image: join(folder, `keelson-${version}-linux-${process.arch}.oci.tar`),
+  chart: join(folder, `keelson-chart-${version}.tgz`),
+});

@@ -1,20 +1,23 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
+import { PREVIOUS_RELEASE } from '../../../base/version.ts';
 import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { createInstallation } from '../../kit/installation.ts';
-import { output, run } from '../../kit/process.ts';
-import { buildImageAndChart, IMAGE } from './built.ts';
+import { output } from '../../kit/process.ts';
+import { buildImageAndChart, buildPrevious, IMAGE } from './built.ts';
 import { Kubernetes, NAMESPACE, SHARED_CLAIM } from './kubernetes.ts';
 import { CALL, Writer } from './writer.ts';
 
 /** Real Helm manages the packed chart on real kubelets, while a client writes. The tests build on each other. */
 
 const RELEASE = 'keelson';
-const NEXT_VERSION = '99.0.0';
+/** Until the next release, both images have the same version. */
+const PREVIOUS_TAG = 'previous';
+const PREVIOUS_IMAGE = `localhost/keelson:${PREVIOUS_TAG}`;
 const BACKUP = { existingClaim: SHARED_CLAIM, keySecret: 'backup-key' };
 
 interface Pod {
@@ -30,13 +33,17 @@ const installation = await createInstallation(1);
 const { at } = installation;
 const kubernetes = new Kubernetes(installation);
 let chart: string;
+let previousChart: string;
 let writer: Writer;
 let hasFailed = false;
 
 before(async () => {
-  const built = await buildImageAndChart();
-  chart = built.chart;
-  await kubernetes.start(built.image);
+  const [built, previous] = [await buildImageAndChart(), await buildPrevious()];
+  [chart, previousChart] = [built.chart, previous.chart];
+  await kubernetes.start();
+  await kubernetes.load(previous.image);
+  await kubernetes.tag(`localhost/keelson:${PREVIOUS_RELEASE}`, PREVIOUS_IMAGE);
+  await kubernetes.load(built.image);
   const stringData = { key: randomBytes(32).toString('base64') };
   await kubernetes.call('POST', 'secrets', { metadata: { name: BACKUP.keySecret }, stringData });
 });
@@ -87,39 +94,6 @@ step('the first member loses its volume, and rejoins', async () => {
   const [first, ...rest] = await untilSettled(3);
   assert.notEqual(first?.ID, lost?.ID);
   assert.deepEqual(rest, others);
-});
-
-step('a new version waits for a member that is down, repairs it first, and then replaces every Pod', async () => {
-  const members = await listMembers();
-  const image = `localhost/keelson:${NEXT_VERSION}`;
-  await kubernetes.tag(IMAGE, image);
-  await output(run('tar', ['-C', installation.folder, '-xzf', chart]));
-  chart = at('keelson');
-  const metadata = await readFile(at('keelson/Chart.yaml'), 'utf8');
-  await writeFile(at('keelson/Chart.yaml'), metadata.replace(/^(version|appVersion): .*/gm, `$1: ${NEXT_VERSION}`));
-  const [, ...healthy] = await listPodIds();
-  await output(kubernetes.master.kubectl(`-n ${NAMESPACE} set image pod/keelson-0 member=localhost/missing`));
-  await kubernetes.until('keelson-0 is down', async () => assert.equal((await listPods()).filter(isReady).length, 2));
-
-  // The update waits for the new Pod, which cannot join. Without that Pod, it would continue.
-  await deploy({ replicas: 4 });
-  await kubernetes.until('keelson-3 says why it waits', async () => {
-    const pod = (await listPods())[3] ?? assert.fail('there is no fourth Pod');
-    assert.match(await get(pod, '/readyz'), /^503 .*the voter keelson-0 does not run/s);
-  });
-  const refused = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`, '--set=replicas=3');
-  assert.notEqual(refused.code, 0);
-  assert.match(refused.stderr, /would restart keelson-2, which the quorum needs: keelson-0 is stopped.*OnDelete/);
-  await deploy({ replicas: 3, updateStrategy: 'OnDelete' });
-  await untilWritesSucceed();
-  await kubernetes.call('DELETE', 'pods/keelson-0');
-  await untilSettled(3);
-  assert.deepEqual((await listPodIds()).slice(1), healthy);
-  assert.deepEqual(await listImages(), [image, IMAGE, IMAGE]);
-
-  await deploy({ replicas: 3 });
-  await kubernetes.until('all Pods are new', async () => assert.deepEqual(await listImages(), [image, image, image]));
-  assert.deepEqual(await untilSettled(3), members);
 });
 
 step('it scales to five, to three, and by a rollback to five with the retained volumes', async () => {
@@ -186,14 +160,63 @@ step('after the loss of all volumes the members wait, until one value restores a
   );
 });
 
+step('the previous release installs three members in place of the deleted ones', async () => {
+  await writer.stop();
+  await writer.kv.close();
+  await helm('uninstall', RELEASE);
+  await untilNoPods();
+  for (const kind of ['persistentvolumeclaims', 'secrets'])
+    await kubernetes.call('DELETE', `${kind}?labelSelector=app.kubernetes.io/instance`);
+  await kubernetes.until('the claims are gone', async () => assert.equal((await listClaimIds()).length, 1));
+  for (const name of await readdir(at('shared'))) await rm(at(`shared/${name}`), { recursive: true });
+  await deploy({ replicas: 3, image: { tag: PREVIOUS_TAG } }, previousChart);
+  writer = new Writer(await readAccess());
+  writer.start();
+  await untilSettled(3);
+});
+
+step('its upgrade waits for a member that is down, repairs it first, and then replaces every Pod', async () => {
+  const members = await listMembers();
+  const [, ...healthy] = await listPodIds();
+  await output(kubernetes.master.kubectl(`-n ${NAMESPACE} set image pod/keelson-0 member=localhost/missing`));
+  await kubernetes.until('keelson-0 is down', async () => assert.equal((await listPods()).filter(isReady).length, 2));
+
+  // The update waits for the new Pod, which cannot join. Without that Pod, it would continue.
+  await deploy({ replicas: 4 });
+  await kubernetes.until('keelson-3 says why it waits', async () => {
+    const pod = (await listPods())[3] ?? assert.fail('there is no fourth Pod');
+    assert.match(await get(pod, '/readyz'), /^503 .*the voter keelson-0 does not run/s);
+  });
+  const refused = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`, '--set=replicas=3');
+  assert.notEqual(refused.code, 0);
+  assert.match(refused.stderr, /would restart keelson-2, which the quorum needs: keelson-0 is stopped.*OnDelete/);
+  await deploy({ replicas: 3, updateStrategy: 'OnDelete' });
+  await untilWritesSucceed();
+  await kubernetes.call('DELETE', 'pods/keelson-0');
+  await untilSettled(3);
+  assert.deepEqual((await listPodIds()).slice(1), healthy);
+  assert.deepEqual(await listImages(), [IMAGE, PREVIOUS_IMAGE, PREVIOUS_IMAGE]);
+
+  await deploy({ replicas: 3 });
+  await kubernetes.until('all Pods are new', async () => assert.deepEqual(await listImages(), [IMAGE, IMAGE, IMAGE]));
+  assert.deepEqual(await untilSettled(3), members);
+});
+
+step('an upgrade from an older release is rejected', async () => {
+  const labels = 'statefulset/keelson app.kubernetes.io/version=0.6.0';
+  await output(kubernetes.master.kubectl(`-n ${NAMESPACE} label --overwrite ${labels}`));
+  const { stderr } = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`);
+  assert.ok(stderr.includes(`Keelson 0.6.0 is installed: upgrade to ${PREVIOUS_RELEASE} first`), stderr);
+});
+
 async function helm(...args: readonly string[]): Promise<void> {
   const { code, stderr } = await kubernetes.helm(...args);
   if (code !== 0) assert.fail(`${stderr}\n${await kubernetes.describe()}`);
 }
 
-async function deploy(values: object): Promise<void> {
+async function deploy(values: object, from = chart): Promise<void> {
   await writeFile(at('values.json'), JSON.stringify({ backup: BACKUP, ...values }));
-  await helm('upgrade', '--install', RELEASE, chart, `--values=${at('values.json')}`);
+  await helm('upgrade', '--install', RELEASE, from, `--values=${at('values.json')}`);
 }
 
 /** Returns what a client of the Service needs. */

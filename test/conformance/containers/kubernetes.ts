@@ -26,11 +26,9 @@ export class Kubernetes {
     this.master = installation.machines[0] ?? assert.fail('there is no machine');
   }
 
-  /** Starts everything, and imports an image's archive. This process can then reach Pods and Services. */
-  async start(image: string): Promise<void> {
-    const { network, folder, at } = this.#installation;
-    // A node may be unable to read the checkout.
-    await copyFile(image, at('image.tar'));
+  /** Starts everything. This process can then reach Pods and Services. */
+  async start(): Promise<void> {
+    const { network, folder } = this.#installation;
     [, ...this.#nodes] = await Promise.all([
       this.master.start(['server', '--init', '--apiserver-workers=1']),
       startTrialNode(network, folder),
@@ -62,6 +60,15 @@ export class Kubernetes {
     return run(clientAt('helm/bin/helm'), [...args, ...common], { env, timeoutMs: 2 * TIMEOUT_MS });
   }
 
+  /** Imports an image's archive on all nodes. */
+  async load(archive: string): Promise<void> {
+    // A node may be unable to read the checkout.
+    const copy = this.#installation.at('image.tar');
+    await copyFile(archive, copy);
+    const command = `ctr --namespace k8s.io image import --snapshotter "$(cat /run/snapshotter)" ${copy}`;
+    await Promise.all(this.#nodes.map((node) => output(node.shell(command))));
+  }
+
   /** Gives an image a second name on all nodes. */
   async tag(image: string, name: string): Promise<void> {
     for (const node of this.#nodes) await output(node.shell(`ctr --namespace k8s.io image tag ${image} ${name}`));
@@ -89,14 +96,13 @@ export class Kubernetes {
   }
 
   async #join(node: TrialNode, { join, proxy }: { readonly join: string; readonly proxy: string }): Promise<void> {
-    const { network, at } = this.#installation;
+    const { network } = this.#installation;
     // A kubelet updates a Pod's ConfigMaps only when it syncs the Pod, by default once a minute.
     const settings = `clusterDNS: [${network.outside.address}]\nsyncFrequency: 10s\n`;
     await output(node.shell('cat >> /etc/kubernetes/kubelet.d/trial.conf', settings));
     await output(node.shell('cat > /run/new; mv /run/new /etc/kubernetes/kube-proxy.conf', proxy));
     const commands = [
       ...this.#nodes.filter((other) => other !== node).map(routeTo),
-      `ctr --namespace k8s.io image import --snapshotter "$(cat /run/snapshotter)" ${at('image.tar')}`,
       `for i in $(seq ${VOLUMES_PER_NODE}); do mkdir -p /var/lib/volumes/$i/lost+found; done`,
       `${join.trim()} --ignore-preflight-errors=SystemVerification`,
     ];

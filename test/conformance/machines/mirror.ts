@@ -27,9 +27,9 @@ export function startMirror({ folder, outside }: Rack) {
     return version;
   }
   return {
-    /** Publishes a containerd of clients.sh, and returns its version, unless another one is claimed. */
-    async addContainerd(client = ROOT, claimed?: string): Promise<string> {
-      const version = claimed ?? (await versionOf(`${client}/usr/bin/containerd`));
+    /** Publishes a containerd of clients.sh, and returns its version. */
+    async addContainerd(client = ROOT): Promise<string> {
+      const version = await versionOf(`${client}/usr/bin/containerd`);
       const script = `name=containerd-${version}-linux-$arch.tar.gz
         tar -C ${clientAt(client)}/usr -c bin/containerd bin/containerd-shim-runc-v2 bin/ctr | gzip -1 > $name
         sha256sum $name > $name.sha256sum`;

@@ -2,17 +2,16 @@ import assert from 'node:assert/strict';
 import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { API_SERVER_PROCESSES } from '../../kit/installation.ts';
-import type { Release } from '../../kit/releases.ts';
 import { IS_RELEASE_RUN } from '../../kit/variants.ts';
-import { buildReleasePackage } from '../old-version.ts';
+import { buildPreviousPackages } from '../old-version.ts';
 import { buildPackages } from '../packages.ts';
 import type { Rack } from './machine.ts';
 
-/** Shares the Debian package of this checkout or of a release with the machines, and returns its path on them. */
-export async function buildPackage({ shared }: Rack, release?: Release): Promise<string> {
-  const built = release === undefined ? await buildPackages() : await buildReleasePackage(release);
+/** Shares the Debian package of this checkout or of the previous release with the machines, and returns its path. */
+export async function buildPackage({ shared }: Rack, version: 'new' | 'previous' = 'new'): Promise<string> {
+  const built = await (version === 'new' ? buildPackages() : buildPreviousPackages());
   const name = (await readdir(built)).find((file) => file.endsWith('.deb')) ?? assert.fail('needs dpkg-deb');
-  const path = join(release ?? 'new', name);
+  const path = join(version, name);
   await cp(join(built, name), join(shared, path));
   return join('/srv', path);
 }

@@ -16,8 +16,8 @@ import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 
 /**
- * `keelson setup update` on machines that 0.5.0 has set up, under an application and Argo CD. The tests build on each
- * other.
+ * `keelson setup update` on machines that the previous release has set up, under an application and Argo CD. The tests
+ * build on each other.
  */
 
 const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
@@ -34,24 +34,38 @@ const VERSIONS = `--containerd-version ${containerd} --runc-version ${runc}`;
 const STARTS = 'systemctl show --property=InvocationID keelson-server keelson-balance containerd kubelet';
 const PODS = 'kubectl get pods -l app=web -o jsonpath={..metadata.uid}{..restartCount}';
 const NODE = 'kubectl get node n1 -o wide --no-headers';
+const PROXY = 'kubectl -n kube-system get daemonset kube-proxy -o wide';
 
 test('Argo CD delivers a commit to the old cluster', () => argo.deliver('old'));
+
+test('a master installs a package only while the others are up', async () => {
+  await m3.type('sudo systemctl stop keelson-server');
+  const before = await m2.type(STARTS);
+  const refused = await m2.attempt(`${UPDATE} --package ${deb} --timeout 1s`);
+  assert.match(refused.stderr, /the master m3, which is not ready/);
+  assert.equal(refused.code, 1);
+  assert.equal(await m2.type(STARTS), before);
+  await m3.type('sudo systemctl start keelson-server');
+});
 
 test('the masters get the new package, and keep their Pods', async (t) => {
   await m1.type('kubectl apply -f -', readFileSync('docs/start/web.yaml', 'utf8'));
   await application.start(m1);
   const before = await m1.type(PODS);
+  assert.match(await m1.type(PROXY), /v1\.34\.0/);
   const reader = new Reader(machines, '');
   const gaps = await application.measure(async () => {
     for (const master of [m1, m2, m3]) {
-      await master.type(`ln -s ${deb} keelson.deb`);
-      await reader.follow('../CHANGELOG.md#Updating from 0.5.0', { names: { m1: master.name } });
+      // Both packages may have the same version number.
+      await master.type(`ln -s ${deb} keelson.deb; sudo rm /usr/lib/keelson/README.md`);
+      await reader.follow('operating/upgrading.md#Update each machine', { names: { m1: master.name } });
+      await master.type('test -e /usr/lib/keelson/README.md; test ! -e /usr/local/lib/keelson-update');
       await master.type('test -z "$(sudo find /proc/[0-9]*/exe -lname "*keelson*deleted*" 2>/dev/null)"');
     }
   });
   reportGaps(t, gaps, 'upgrade');
   assert.equal(await m1.type(PODS), before);
-  assert.doesNotMatch(await m1.type('kubectl -n kube-system get daemonset kube-proxy -o wide'), /v1\.34\.0/);
+  assert.doesNotMatch(await m1.type(PROXY), /v1\.34\.0/);
   assert.match((await m1.attempt('sudo keelson status')).stdout, /\bn1\b.*setup update/s);
 });
 
@@ -102,32 +116,23 @@ test("a second update restarts nothing, and keeps the user's cordon", async () =
   assert.equal(await n1.type(STARTS), before);
 });
 
-test('a master installs a package only while the others are up', async () => {
-  await m2.type('sudo rm /usr/lib/keelson/README.md');
-  await m3.type('sudo systemctl stop keelson-server');
-  const before = await m2.type(STARTS);
-  const refused = await m2.attempt(`${UPDATE} --package keelson.deb --timeout 1s`);
-  assert.match(refused.stderr, /the master m3, which is not ready/);
-  assert.equal(refused.code, 1);
-  assert.equal(await m2.type(STARTS), before);
-  await m3.type('sudo systemctl start --no-block keelson-server');
-  await new Reader(machines, '').follow('operating/upgrading.md#Update each machine', { names: { m1: 'm2' } });
-  await m2.type('test -e /usr/lib/keelson/README.md; test ! -e /usr/local/lib/keelson-update');
-  assert.notEqual(await m2.type(STARTS), before);
-});
-
-/** The worker gets the kubelet 1.33 and containerd 1.6 from the mirror, and has Debian's runc 1.1. */
+/**
+ * The worker gets the kubelet 1.33 and containerd 1.6 from the mirror, and has Debian's runc 1.1. kube-proxy has the
+ * first patch of its release.
+ */
 async function setUpOldCluster(): Promise<void> {
-  const old = await buildPackage(machines, '0.5.0');
+  const old = await buildPackage(machines, 'previous');
   await copyFile(clientAt('node/usr/sbin/runc'), join(machines.shared, 'runc'));
-  const prepare = `sudo tee ${CONTAINERD_DROP_IN}; sudo dpkg --install ${old}`;
-  await Promise.all(machines.all.map((machine) => machine.type(prepare, containerdDropIn(2))));
-  const [printed] = await Promise.all([
+  await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --install ${old}`)));
+  const [printed, oldContainerd] = await Promise.all([
     m1.type(inContainer('sudo keelson setup master', 'any')),
-    n1.type(`${UNINSTALL}; sudo cp /srv/runc /usr/sbin/`),
-    mirror.addContainerd('node', '2.3.9'),
+    mirror.addContainerd('node'),
     mirror.addKubernetes('old-kubelet'),
+    n1.type(`sudo tee ${CONTAINERD_DROP_IN}; ${UNINSTALL}; sudo cp /srv/runc /usr/sbin/`, containerdDropIn(2)),
   ]);
+  await m1.type('kubectl -n kube-system set image daemonset/kube-proxy kube-proxy=registry.k8s.io/kube-proxy:v1.34.0');
   const [master = '', worker] = (printed.match(/echo keelson.*/g) ?? []).map((line) => inContainer(line, 'any'));
-  await Promise.all([m2.type(master), m3.type(master), n1.type(`${worker} --install --mirror ${MIRROR}`)]);
+  // The mirror has no runc yet, so the old one stays.
+  const install = `--install --mirror ${MIRROR} --containerd-version ${oldContainerd}`;
+  await Promise.all([m2.type(master), m3.type(master), n1.type(`${worker} ${install}`)]);
 }

@@ -33,7 +33,7 @@ export async function writeFixture(version: string): Promise<string> {
   const folder = await temporaryFolder();
   try {
     const tar = join(folder.path, 'fixture.tar');
-    await runIsolated('write.js', [release, await releaseProgram(release), tar]);
+    await runIsolated('write.js', [await releaseProgram(release), tar]);
     const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
     await writeFile(path, brotliCompressSync(await readFile(tar), { params }));
     return path;

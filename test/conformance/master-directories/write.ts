@@ -1,18 +1,16 @@
-// Fills the directory of a release's master, and packs it. Arguments: the release, its program, and the tar file.
+// Fills the directory of a release's master, and packs it. Arguments: the release's program, and the tar file.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { WAIT } from '../../kit/masters.ts';
 import { output, run } from '../../kit/process.ts';
-import { type Release, VERSIONS } from '../../kit/releases.ts';
 import { eventually } from '../../kit/wait.ts';
 import {
   BACKUP,
   CORE,
   type Credentials,
   type Expected,
-  HOME,
   listKeys,
   readCredentials,
   readGeneration,
@@ -55,34 +53,24 @@ const OBJECTS = {
   [WIDGETS]: '{ apiVersion: example.com/v1, kind: Widget, metadata: { name: old }, size: 7 }',
 };
 
-const [release, program = '', tar = ''] = process.argv.slice(2);
-const isAtLeast = (first: Release): boolean => VERSIONS.indexOf(release as Release) >= VERSIONS.indexOf(first);
+const [program = '', tar = ''] = process.argv.slice(2);
 const keelson = (...args: readonly string[]): Promise<string> => runCommand(program, args);
-const createKey = (): string => randomBytes(32).toString('base64');
 
-writeFileSync('backup.key', createKey());
-const flags = ['--init', '--advertise-address=127.0.0.1'];
-const firstFlags = ['--service-cluster-ip-range=10.200.0.0/24'];
-if (isAtLeast('0.3.0')) firstFlags.push('--secrets-encryption', ...BACKUP);
-else flags.push(`--encryption-provider-config=${writeEncryptionConfig()}`, ...BACKUP);
-if (isAtLeast('0.4.0')) firstFlags.push('--emulated-version=1.37');
-if (isAtLeast('0.5.0')) flags.push('--apiserver-workers=2');
+writeFileSync('backup.key', randomBytes(32).toString('base64'));
+const flags = ['--init', '--advertise-address=127.0.0.1', '--apiserver-workers=2'];
+const stored = ['--service-cluster-ip-range=10.200.0.0/24', '--secrets-encryption', '--emulated-version=1.37'];
 
-let master = await startMaster(program, [...flags, ...firstFlags]);
+let master = await startMaster(program, [...flags, ...stored, ...BACKUP]);
 const objects = await createObjects();
 const alice = await issueCertificate('alice');
-const settings: Expected['settings'] = isAtLeast('0.3.0') ? { 'enable-admission-plugins': 'AlwaysPullImages' } : {};
+const settings = { 'enable-admission-plugins': 'AlwaysPullImages' };
 for (const [name, value] of Object.entries(settings)) await keelson('config', 'set', `${name}=${value}`);
-const isPaused = isAtLeast('0.6.0');
-const revoked: Credentials[] = [];
-if (isAtLeast('0.4.0')) {
-  await stopMaster(master);
-  await keelson('cluster', 'recover', ...(isPaused ? ['--pause-controllers'] : []));
-  master = await startMaster(program, flags);
-  await eventually('the next generation', readGeneration, WAIT);
-  revoked.push(await issueCertificate('bob'));
-  await keelson('certs', 'revoke', '--user=bob');
-}
+await stopMaster(master);
+await keelson('cluster', 'recover', '--pause-controllers');
+master = await startMaster(program, flags);
+await eventually('the next generation', readGeneration, WAIT);
+const revoked = [await issueCertificate('bob')];
+await keelson('certs', 'revoke', '--user=bob');
 const { status } = await send('POST', `${CORE}/serviceaccounts/robot/token`, { spec: { expirationSeconds: 86_400 } });
 const joinCommand = await keelson('token', 'create', '--node', '--server=https://127.0.0.1:6443');
 const expected: Expected = {
@@ -96,24 +84,12 @@ const expected: Expected = {
   kubernetesMinor: (await send('GET', '/version')).minor,
   settings,
   generation: readGeneration(),
-  isPaused,
+  isPaused: true,
 };
 await stopMaster(master);
 writeFileSync('expected.json', JSON.stringify(expected));
 // RocksDB's LOG describes the machine.
 await output(run('tar', ['-cf', tar, '--sparse', '--sort=name', '--exclude=LOG', '--exclude=LOG.old.*', '.']));
-
-function writeEncryptionConfig(): string {
-  const path = `${HOME}/encryption.yaml`;
-  writeFileSync(
-    path,
-    `apiVersion: apiserver.config.k8s.io/v1
-kind: EncryptionConfiguration
-resources: [{ resources: [secrets], providers: [{ aesgcm: { keys: [{ name: one, secret: "${createKey()}" }] } }] }]
-`,
-  );
-  return path;
-}
 
 async function createObjects(): Promise<Expected['objects']> {
   const created: Record<string, object> = {};
