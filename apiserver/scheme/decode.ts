@@ -41,7 +41,7 @@ export interface Decoded {
 }
 
 /**
- * Reads a body: parses it, checks apiVersion and kind (which default to the expected ones), drops unknown fields and
+ * Reads a body: parses it, checks apiVersion and kind (which a built-in kind may omit), drops unknown fields and
  * normalizes nulls. Does not apply defaults. Errors: ApiError 400 with kube-apiserver's messages; TooManyValues.
  */
 export function* decodeBody(
@@ -206,12 +206,12 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
   }
   const apiVersion = apiVersionOf(wanted);
   const object = value as KubeObject;
-  if (!wanted.builtIn && !object.kind && object.metadata === undefined)
+  if (!wanted.builtIn && !object.kind)
     throw badRequest(`the object provided is unrecognized (must be of type ${wanted.kind}): Object 'Kind' is missing`);
   for (const field of ['apiVersion', 'kind'] as const) {
     const found: Json | undefined = object[field];
     if (found === undefined || found === null || found === '')
-      object[field] = field === 'kind' ? wanted.kind : apiVersion;
+      object[field] = wanted.builtIn ? { apiVersion, kind: wanted.kind }[field] : '';
     else if (typeof found !== 'string') {
       throw badRequest(
         `the object provided is unrecognized (must be of type ${wanted.kind}): couldn't get version/kind; json parse error: json: cannot unmarshal ${jsonTypeOf(found)} into Go struct field .${field} of type string`,

@@ -38,8 +38,7 @@ export async function postJson(
     ...options.headers,
     ...(authorization ? { authorization } : {}),
   };
-  // The URL's own query may hold a key, so errors do not show it.
-  const path = pathOf(target, options.timeoutMs) + target.url.search.replace('?', '&');
+  const path = pathOf(target, options.timeoutMs);
   const request = { ...options, method: 'POST', path, headers, body, maxAnswerBytes: OUTBOUND_LIMITS.answerBytes };
   const deadlineMs = performance.now() + options.timeoutMs;
   const leftMs = (): number => Math.max(1, Math.ceil(deadlineMs - performance.now()));

@@ -53,6 +53,7 @@ async function define(schemas: readonly JsonObject[], { hasWebhook = false, serv
   const type = { apiVersion: `${group}/v1`, kind: 'Box' };
   return {
     path,
+    type,
     store(value: Json, metadata: JsonObject = {}): void {
       const stored = { ...type, metadata: { name: 'a', namespace: 'default', uid: 'a', ...metadata }, spec: value };
       kv.put1(`/registry/${group}/boxes/default/a`, Buffer.from(JSON.stringify(stored)));
@@ -81,9 +82,9 @@ for (const hasWebhook of [false, true])
     });
 
 it('serves other namespaces while an object cannot be converted', async () => {
-  const { path, store } = await define([withSpec(TEXT), withSpec(TEXT)], { hasWebhook: true });
+  const { path, type, store } = await define([withSpec(TEXT), withSpec(TEXT)], { hasWebhook: true });
   const other = path(2, 'kube-public');
-  await api.send('POST', other, { metadata: { name: 'b' } });
+  await api.send('POST', other, { ...type, apiVersion: type.apiVersion.replace(/1$/, '2'), metadata: { name: 'b' } });
   store('unconvertible');
   for (const query of ['', '?limit=5', '?resourceVersion=0'])
     assert.equal((await api.send('GET', other + query)).body.items?.length, 1, query);
@@ -115,9 +116,9 @@ it('knows the implicit fields of an embedded resource in an apply, a default and
   const inner = { apiVersion: 'v1', kind: 'Thing', metadata: { name: 'inner' } };
   const odd = (more: JsonObject) => ({ ...inner, metadata: { ...inner.metadata, ...more } });
   const embedded = object({ a: TEXT }, { 'x-kubernetes-embedded-resource': true, default: odd({ stray: 'x' }) });
-  const { path, apply, store } = await define([withSpec(embedded)]);
+  const { path, type, apply, store } = await define([withSpec(embedded)]);
   assert.deepEqual((await apply(inner)).body.spec, inner);
-  assert.deepEqual((await api.send('POST', path(1), { metadata: { name: 'b' } })).body.spec, inner);
+  assert.deepEqual((await api.send('POST', path(1), { ...type, metadata: { name: 'b' } })).body.spec, inner);
   store(odd({ labels: { a: 1 } }), { annotations: { a: 1 } });
   const { spec, metadata } = (await api.send('GET', `${path(1)}/a`)).body;
   assert.deepEqual([spec, metadata.annotations, metadata.generation], [inner, undefined, 1]);
@@ -139,12 +140,12 @@ it('rejects a stored list whose rules have lost their type', async () => {
 });
 
 it('does not count the managed fields that a client sends back', async () => {
-  const { path } = await define([withSpec({ type: 'object', 'x-kubernetes-preserve-unknown-fields': true })]);
+  const { path, type } = await define([withSpec({ type: 'object', 'x-kubernetes-preserve-unknown-fields': true })]);
   const spec = {
     list: Array(90_000).fill(0),
     ...Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`k${i}`, 0])),
   };
-  const { body } = await api.send('POST', path(1), { metadata: { name: 'a' }, spec });
+  const { body } = await api.send('POST', path(1), { ...type, metadata: { name: 'a' }, spec });
   const grown = async (count: number) =>
     (await api.send('PUT', `${path(1)}/a?dryRun=All`, { ...body, spec: { ...spec, more: Array(count).fill(0) } })).code;
   assert.deepEqual([await grown(4_000), await grown(6_000)], [200, 413]);

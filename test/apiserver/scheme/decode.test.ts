@@ -39,6 +39,19 @@ test('a body without apiVersion and kind takes them from the URL', () => {
   assert.deepEqual(object, { metadata: { name: 'a' }, apiVersion: 'v1', kind: 'ConfigMap' });
 });
 
+test('the body of a custom resource needs both, as on kube-apiserver', () => {
+  const custom = { ...configMap, group: 'acme.io', kind: 'Berth', builtIn: false };
+  for (const [fields, message] of [
+    [{}, /\(must be of type Berth\): Object 'Kind' is missing$/],
+    [{ apiVersion: 'acme.io/v1' }, /Object 'Kind' is missing$/],
+    [{ kind: 'Berth' }, /^the API version in the data \(\) does not match the expected API version \(acme.io\/v1\)$/],
+  ] as const)
+    assert.match(
+      refusal(() => finish(decodeBody(utf8({ ...fields, metadata: { name: 'a' } }), 'json', custom))),
+      message,
+    );
+});
+
 test('unknown and duplicate fields are dropped and reported', () => {
   const text =
     '{"data":{"a":"1","a":"2"},"spec":{"x":1},"metadata":{"name":"n","nmae":"m","ownerReferences":[{"uuid":"1"}]}}';
@@ -172,7 +185,7 @@ test('a custom resource is pruned by its schema, its metadata by that of all obj
     schema: { type: 'object', properties: { spec: { type: 'object', properties: { size: { type: 'integer' } } } } },
   };
   const body = { spec: { size: 1, sise: 2 }, other: {}, metadata: { name: 'w', bogus: 1 } };
-  const { object, faults } = conform(structuredClone(body), widget);
+  const { object, faults } = conform({ apiVersion: 'acme.io/v1', kind: 'Widget', ...body }, widget);
   assert.deepEqual(object, { apiVersion: 'acme.io/v1', kind: 'Widget', metadata: { name: 'w' }, spec: { size: 1 } });
   assert.deepEqual(faults, ['unknown field "metadata.bogus"', 'unknown field "other"', 'unknown field "spec.sise"']);
 });

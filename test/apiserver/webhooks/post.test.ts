@@ -23,7 +23,7 @@ it("cleans the path of a webhook's URL as kube-apiserver does", () => {
   for (const [written, called] of [
     ['', '/'],
     ['//a', '/a'],
-    ['/a/?b#c', '/a?b'],
+    ['/a/?b#c', '/a'],
     ['/a//../b', '/b'],
     ['/a%2Fb%2f', '/a/b'],
     ['/%2e%2e/a/.', '/a'],
@@ -36,7 +36,7 @@ it("cleans the path of a webhook's URL as kube-apiserver does", () => {
 it('sends the credentials in a URL in place of a token, and never shows them', async () => {
   const posted = webhookAt(`http://jane:p%40ss@127.0.0.1:${hook.port}//a?key=1`).post('{}', 30_000);
   await assert.rejects(posted, { message: `Post "${origin}/a?timeout=30s": EOF` });
-  assert.match(hook.requests.at(-1) ?? '', /^POST \/a\?timeout=30s&key=1 /);
+  assert.match(hook.requests.at(-1) ?? '', /^POST \/a\?timeout=30s /);
   assert.match(hook.requests.pop() ?? '', new RegExp(`authorization: Basic ${btoa('jane:p@ss')}\r`));
   assert.throws(() => webhookAt('http://jane:p/ss@127.0.0.1'), /: "http:\/\/127.0.0.1" is not a server URL$/);
 });
