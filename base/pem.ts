@@ -46,7 +46,8 @@ export function missingPemText(text: string, wanted: string): string {
   if (labels.some((label) => label.startsWith('ENCRYPTED')) || text.includes('Proc-Type: 4,ENCRYPTED'))
     return `holds no PEM ${wanted} that can be read: it is encrypted (openssl pkey -in FILE -out PLAIN-FILE)`;
   if (labels.length > 0) return `holds no PEM ${wanted} that can be read, only ${[...new Set(labels)].join(', ')}`;
-  // DER and PKCS #12 files start with a long-form SEQUENCE.
-  if (/^0[\x80-\x84]/.test(text)) return `holds no PEM ${wanted}: it is DER or PKCS #12, which openssl converts`;
+  // DER and PKCS #12 files start with a long-form SEQUENCE, whose second byte is not UTF-8.
+  if (/^0\uFFFD/.test(text)) return `holds no PEM ${wanted}: it is DER or PKCS #12, which openssl converts`;
+  if (text.includes('-\0-\0-')) return `holds no PEM ${wanted}: it is UTF-16; save it as ASCII or UTF-8`;
   return `holds no PEM ${wanted} that can be read`;
 }

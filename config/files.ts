@@ -1,16 +1,13 @@
 import { messageOf } from '../base/error-message.ts';
-import { pemText, userText } from '../base/user-text.ts';
 import type { ClientTls } from '../etcd-client/channel.ts';
 import type { FileReader } from '../io/interfaces.ts';
 import { nodeFiles } from '../io/node/files.ts';
+import { pemText, userText } from '../io/user-text.ts';
 import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../pki/pem.ts';
 import { isTransientFileError } from './error-class.ts';
 import { UsageError } from './usage-error.ts';
 
-/**
- * Reads a user-edited text file in UTF-8 or UTF-16. Errors: UsageError that names the flag, the file, the line and the
- * cause.
- */
+/** Reads a user-edited text file. Errors: UsageError that names the flag, the file and the cause. */
 export function readText(path: string, flag: string, files = nodeFiles): string {
   const read = userText(readBytes(path, flag, files));
   if ('fault' in read) throw new UsageError(`${flag}: ${path}: ${read.fault}`, flag.slice(2));

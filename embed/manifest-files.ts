@@ -1,7 +1,7 @@
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { userText } from '../base/user-text.ts';
 import { errnoOf } from '../io/node/disk-error.ts';
+import { userText } from '../io/user-text.ts';
 import { itemsOf, parseManifests } from './manifests.ts';
 
 const KUSTOMIZATION = /^(?:kustomization\.ya?ml|Kustomization)$/;

@@ -46,7 +46,7 @@ export function parseManifests(text: string, file?: string): readonly object[] {
 
 function documentsOf(text: string, from: string): readonly Json[] {
   try {
-    return [...parseYamlDocuments(text.replace(/^\uFEFF/, ''))];
+    return [...parseYamlDocuments(text)];
   } catch (error) {
     throw error instanceof TextError ? new TypeError(`${from}: ${error.message}`) : error;
   }

@@ -53,7 +53,7 @@ export function moduleOf(directory: string): { readonly root: string; readonly p
 }
 
 const modulePathIn = (root: string): string | undefined =>
-  /^\uFEFF?module\s+"?([^\s"]+)/m.exec(readFileSync(join(root, 'go.mod'), 'utf8'))?.[1];
+  /^\s*module\s+"?([^\s"]+)/m.exec(readFileSync(join(root, 'go.mod'), 'utf8'))?.[1];
 
 /** Yields the import path and the files of each folder. */
 function* readPackages(directory: string, inheritedPath: string): Generator<[string, GoFile[]]> {

@@ -3,7 +3,7 @@ import { type Agent, request as httpRequest, type IncomingHttpHeaders, type Inco
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { Cancellation } from '../base/cancel.ts';
-import { pemText } from '../base/user-text.ts';
+import { userText } from '../io/user-text.ts';
 import { BodyTooLarge, readBody, receiveResponse } from '../net/http-response.ts';
 import type { Access } from './access.ts';
 import { createAgent, retireAgent } from './agent.ts';
@@ -124,8 +124,8 @@ export class Connections {
 async function refreshCredentials(access: Access): Promise<Access> {
   if (access.exec !== undefined) return { ...access, ...(await obtainCredentials(access.exec)) };
   if (access.tokenFile === undefined) return access;
-  const token = await readFile(access.tokenFile).then(pemText, () => '');
-  return { ...access, token: token.trim() || access.token };
+  const read = await readFile(access.tokenFile).then(userText, () => undefined);
+  return { ...access, token: (read !== undefined && 'text' in read && read.text.trim()) || access.token };
 }
 
 function headersOf({ token, headers }: Access, request: HttpRequest, body: string | undefined): IncomingHttpHeaders {

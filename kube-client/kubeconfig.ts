@@ -11,7 +11,7 @@ import {
   withoutEmpty,
 } from '../apiserver/webhooks/kubeconfig-entries.ts';
 import { messageOf } from '../base/error-message.ts';
-import { pemText, userText } from '../base/user-text.ts';
+import { userText } from '../io/user-text.ts';
 import { certificatesOf, PemError } from '../pki/pem.ts';
 import type { ApiServers, Identity } from './access.ts';
 import { findShapeProblem } from './kubeconfig-shape.ts';
@@ -72,7 +72,7 @@ function openFile(path: string): KubeconfigFile {
   const createError = (problem: string): Error => new KubeconfigError(`${path}: ${problem}`);
   const read = userText(readBytes(path));
   if ('fault' in read) throw createError(read.fault);
-  return { path, text: read.text, createError, readFile: (named) => pemText(readBytes(named)) };
+  return { path, text: read.text, createError, readFile: readBytes };
 }
 
 function readBytes(path: string): Buffer {

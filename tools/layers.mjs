@@ -59,7 +59,7 @@ const MAY_IMPORT = {
   rpc: ['base', 'io', 'proto', 'net', 'etcd-client'],
   apiserver: ['base', 'io', 'proto', 'net', 'pki', 'etcd-client'],
   workloads: ['base', 'io', 'pki', 'apiserver'],
-  'kube-client': ['base', 'net', 'pki', 'proto', 'etcd-client', 'apiserver'],
+  'kube-client': ['base', 'io', 'net', 'pki', 'proto', 'etcd-client', 'apiserver'],
   console: ['base', 'io', 'net', 'proto', 'etcd-client', 'kube-client', 'console/page'],
   'console/page': [],
   config: [...CORE, 'kube-client'],

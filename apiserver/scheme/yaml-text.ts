@@ -1,4 +1,5 @@
 import type { CST, Document, Lexer, LineCounter, YAMLParseError } from 'yaml';
+import { decodeText } from '../../io/user-text.ts';
 import type { Json } from './json.ts';
 import { checkJsonValues, type ParsedText, parseJson, TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
@@ -108,25 +109,11 @@ function* parseDocument(text: string, maxValues: number): Steps<ParsedText> {
   return { value, faults: repeated.length === 0 ? [] : [`yaml: unmarshal errors:\n  ${repeated.join('\n  ')}`] };
 }
 
-const UTF_8 = new TextDecoder('utf-8', { fatal: true });
-
-/** The bytes of a YAML text: UTF-8, or UTF-16 that begins with a byte-order mark. Errors: TextError. */
+/** Decodes the bytes of a YAML text. Errors: TextError. */
 export function yamlText(bytes: Uint8Array): string {
-  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
-  try {
-    if (mark === 0xfffe) return new TextDecoder('utf-16le', { fatal: true }).decode(bytes);
-    if (mark === 0xfeff)
-      return new TextDecoder('utf-16le', { fatal: true }).decode(
-        Buffer.from(bytes)
-          .subarray(0, bytes.length & ~1)
-          .swap16(),
-      );
-    return UTF_8.decode(bytes);
-  } catch {
-    throw new TextError(
-      mark === 0xfffe || mark === 0xfeff ? 'yaml: incomplete UTF-16 character' : 'yaml: invalid UTF-8',
-    );
-  }
+  const read = decodeText(bytes);
+  if ('fault' in read) throw new TextError(`yaml: ${read.fault}`);
+  return read.text;
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what YAML forbids

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { pemText } from '../../base/user-text.ts';
+import { pemText, userText } from '../../io/user-text.ts';
 import { at, isArray, type Json, textAt } from '../scheme/json.ts';
 import { TextError } from '../scheme/json-text.ts';
 import { parseYamlDocuments } from '../scheme/yaml-text.ts';
@@ -10,7 +10,7 @@ export interface KubeconfigFile {
   readonly path: string;
   readonly text: string;
   /** Reads the file that `field` names, by its absolute path. */
-  readFile(path: string, field: string): string;
+  readFile(path: string, field: string): Uint8Array;
   /** Returns the caller's error for a problem in this file. */
   createError(problem: string): Error;
 }
@@ -106,7 +106,7 @@ export function readUser(user: Entry): UserFields {
   const username = textAt(value, 'username');
   let token = textAt(value, 'token');
   try {
-    if (tokenFile !== '') token = file.readFile(tokenFile, 'tokenFile').trim() || token;
+    if (tokenFile !== '') token = readToken(file, tokenFile) || token;
   } catch (error) {
     if (token === '') throw error;
   }
@@ -122,11 +122,18 @@ export function pathAt({ value, file }: Entry, ...field: readonly string[]): str
   return path && resolve(dirname(file.path), path);
 }
 
+/** Returns the token in a file that a kubeconfig names. */
+function readToken(file: KubeconfigFile, path: string): string {
+  const read = userText(file.readFile(path, 'tokenFile'));
+  if ('fault' in read) throw file.createError(`tokenFile ${path}: ${read.fault}`);
+  return read.text.trim();
+}
+
 /** Returns the text that a field embeds or names, or '' if there is none. */
 export function readPem(entry: Entry, field: string): string {
   const data = textAt(entry.value, `${field}-data`);
   const path = pathAt(entry, field);
-  return data === '' ? path && entry.file.readFile(path, field) : pemText(Buffer.from(data, 'base64'));
+  return data === '' ? path && pemText(entry.file.readFile(path, field)) : pemText(Buffer.from(data, 'base64'));
 }
 
 /** Drops the empty strings. */

@@ -1,6 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { pemText } from '../../base/user-text.ts';
 import type { FileReader } from '../../io/interfaces.ts';
 import { ConfigFileError } from '../scheme/config-file.ts';
 import { at } from '../scheme/json.ts';
@@ -34,7 +33,7 @@ export interface WebhookTarget {
  * ConfigFileError. Source: client-go tools/clientcmd.
  */
 export function readKubeconfig(source: string, path: string, read: FileReader['read'] = readFileSync): WebhookTarget {
-  const readFile = (name: string, field: string): string => readNamed(name, field, read);
+  const readFile = (name: string, field: string): Uint8Array => readNamed(name, field, read);
   const file = { path, text: source, readFile, createError: invalid };
   const { cluster, user } = selectContext(parseKubeconfig([file]), file);
   for (const way of ['exec', 'auth-provider'])
@@ -57,9 +56,9 @@ export function readKubeconfig(source: string, path: string, read: FileReader['r
 
 const invalid = (why: string): ConfigFileError => new ConfigFileError(`invalid configuration: ${why}`);
 
-function readNamed(path: string, field: string, read: FileReader['read']): string {
+function readNamed(path: string, field: string, read: FileReader['read']): Uint8Array {
   try {
-    return pemText(read(path));
+    return read(path);
   } catch (error) {
     throw invalid(`unable to read ${field} ${path}: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
   }

@@ -1,5 +1,5 @@
 import { hkdfSync } from 'node:crypto';
-import { userText } from '../../base/user-text.ts';
+import { userText } from '../../io/user-text.ts';
 
 export const KEY_BYTES = 32;
 

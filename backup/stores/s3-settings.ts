@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir } from 'node:os';
 import { messageOf } from '../../base/error-message.ts';
-import { pemText, userText } from '../../base/user-text.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
+import { pemText, userText } from '../../io/user-text.ts';
 import { hostOf, proxyFor } from '../../net/proxy.ts';
 import { ArchiveError } from '../archive-error.ts';
 

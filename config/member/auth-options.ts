@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } fr
 import { readFileSync } from 'node:fs';
 import { goDurationMs } from '../../base/go-duration.ts';
 import { pemBlocks } from '../../base/pem.ts';
-import { pemText } from '../../base/user-text.ts';
+import { pemText } from '../../io/user-text.ts';
 import type { MemberAuthConfig, TokenConfig } from '../../member/config.ts';
 import type { Settings } from '../settings.ts';
 import { invalidValue, UsageError } from '../usage-error.ts';

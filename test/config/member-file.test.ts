@@ -134,7 +134,7 @@ const REFUSED: readonly (readonly [content: string | Buffer, RegExp])[] = [
   ['client-transport-security:\n\tauto-tls: true', /line 2 is not YAML: Tabs are not allowed as indentation/],
   ['name: a\ndata-dir:\u00a0/x\nwal-dir: /y', /line 2 has whitespace other than a plain space/],
   ['```yaml\nname: a\n```', /line 1 has a Markdown code fence/],
-  [Buffer.from('name: a\n# für uns', 'latin1'), /\.yaml: line 2 is not UTF-8 .*: save it as UTF-8$/],
+  [Buffer.from('name: a\n# für uns', 'latin1'), /\.yaml: the text is not valid UTF-8: save it as UTF-8$/],
 ];
 for (const [content, why] of REFUSED)
   test(`rejected: ${JSON.stringify(content.toString('latin1'))}`, () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isYamlNull, parseYamlTrees } from '../../apiserver/scheme/yaml-tree.ts';
-import { userText } from '../../base/user-text.ts';
+import { userText } from '../../io/user-text.ts';
 import { NODE_LIMITS } from './limits.ts';
 import { readRules, type SimulationRule } from './simulation-rules.ts';
 

@@ -11,13 +11,13 @@ import {
 } from '../../webhooks/kubeconfig-entries.ts';
 import { followCredentials } from '../../webhooks/kubeconfig-file.ts';
 import { ConfigurationError } from './error.ts';
-import type { Credentials, WebhookAccess, WebhookCredentials } from './settings.ts';
+import type { Credentials, ReadFile, WebhookAccess, WebhookCredentials } from './settings.ts';
 
 /**
  * Reads a webhook's address and client credentials from a kubeconfig's current context. Credential plugins and helpers
  * are not run. Errors: ConfigurationError. Source: apiserver pkg/util/webhook LoadKubeconfig.
  */
-export function webhookAccess(path: string, readFile: (path: string) => string): WebhookAccess {
+export function webhookAccess(path: string, readFile: ReadFile): WebhookAccess {
   const file = openFile(path, readFile);
   const { cluster, user } = selectContext(parseKubeconfig([file]), file);
   const { server: url, ca, serverName, isInsecure } = readCluster(cluster);
@@ -33,16 +33,18 @@ export function webhookAccess(path: string, readFile: (path: string) => string):
  * Reads all users of a kubeconfig. Their names select the webhooks that they apply to. Errors: ConfigurationError.
  * Source: apiserver pkg/util/webhook NewDefaultAuthenticationInfoResolver.
  */
-export function webhookCredentials(path: string, readFile: (path: string) => string): WebhookCredentials {
+export function webhookCredentials(path: string, readFile: ReadFile): WebhookCredentials {
   const config = parseKubeconfig([openFile(path, readFile)]);
   const users = Object.fromEntries(config.user.map((user) => [user.name, credentialsOf(user)]));
   const current = textAt(config.context.find(({ name }) => name === config.currentContext)?.value, 'user');
   return { users, ...withoutEmpty({ current }) };
 }
 
-function openFile(path: string, readFile: (path: string) => string): KubeconfigFile {
+function openFile(path: string, readFile: ReadFile): KubeconfigFile {
   const createError = (problem: string): Error => new ConfigurationError(`${path}: ${problem}`);
-  return { path, text: readFile(path), readFile: (named) => readFile(named), createError };
+  const read: KubeconfigFile['readFile'] = (named, field) =>
+    Buffer.from(readFile(named, field === 'tokenFile' ? undefined : 'pem'));
+  return { path, text: readFile(path), readFile: read, createError };
 }
 
 function credentialsOf(user: Entry, cluster?: Entry): Credentials {

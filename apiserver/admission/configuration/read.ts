@@ -10,7 +10,13 @@ import { parseYaml } from '../../scheme/yaml-text.ts';
 import { defaultPolicyOf } from '../pod-security/policy.ts';
 import { ConfigurationError } from './error.ts';
 import { webhookAccess, webhookCredentials } from './kubeconfig.ts';
-import { type ImagePolicy, type ManifestPlugin, type PluginConfigurations, STATIC_ORDERS } from './settings.ts';
+import {
+  type ImagePolicy,
+  type ManifestPlugin,
+  type PluginConfigurations,
+  type ReadFile,
+  STATIC_ORDERS,
+} from './settings.ts';
 import {
   admissionConfiguration,
   type EventLimit,
@@ -23,9 +29,6 @@ import {
   resourceQuotaConfiguration,
   webhookAdmissionConfiguration,
 } from './shapes.ts';
-
-/** Reads a file. The caller decides which error an unreadable file raises. */
-export type ReadFile = (path: string) => string;
 
 interface Given {
   readonly value: JsonObject;

@@ -79,3 +79,6 @@ export interface PluginConfigurations {
   readonly staticOrder?: StaticOrder;
   readonly manifestDirectories?: readonly (readonly [ManifestPlugin, path: string])[];
 }
+
+/** Reads a text file, or one with PEM blocks. The caller decides which error an unreadable file raises. */
+export type ReadFile = (path: string, form?: 'pem') => string;

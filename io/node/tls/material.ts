@@ -2,7 +2,7 @@ import { constants, createHash, createPrivateKey, X509Certificate } from 'node:c
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
 import { missingPemText, pemBlocks } from '../../../base/pem.ts';
-import { pemText } from '../../../base/user-text.ts';
+import { pemText } from '../../user-text.ts';
 import { TLS13_CIPHERS } from './cipher-suites.ts';
 import { revokedSerials } from './revocation.ts';
 import { TlsFileError, type TlsFileRole, type TlsSettings, type TlsVersion } from './settings.ts';

@@ -1,6 +1,6 @@
 import { type DerElement, DerError, derChildren, derElement, Tag } from '../../../base/der.ts';
 import { pemSections } from '../../../base/pem.ts';
-import { pemText } from '../../../base/user-text.ts';
+import { pemText } from '../../user-text.ts';
 
 /**
  * Returns the serial numbers (see `serialOf`) in a DER or PEM certificate revocation list, or undefined if it is

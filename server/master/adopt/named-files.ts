@@ -1,7 +1,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { readPem } from '../../../config/files.ts';
+import { readText } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { nodeFiles } from '../../../io/node/files.ts';
 import { removeTree } from '../../../io/node/remove-tree.ts';
@@ -66,7 +66,7 @@ export class NamedFiles {
 
   #parse(path: string, flag: string, depth: number): unknown {
     try {
-      return depth < SETTINGS_LIMITS.fileDepth ? parseDocument(readPem(path, `--${flag}`)) : undefined;
+      return depth < SETTINGS_LIMITS.fileDepth ? parseDocument(readText(path, `--${flag}`)) : undefined;
     } catch (error) {
       // The setting's own reader reports a missing file, if it needs that.
       if (error instanceof UsageError) return undefined;

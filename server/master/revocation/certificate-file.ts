@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { type KubeconfigFile, parseKubeconfig, readPem } from '../../../apiserver/webhooks/kubeconfig-entries.ts';
 import { pemBlocks } from '../../../base/pem.ts';
-import { pemText } from '../../../base/user-text.ts';
 import { readBytes, readText } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { FileReader } from '../../../io/interfaces.ts';
+import { pemText } from '../../../io/user-text.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
 import { type ClientCertificate, describeCertificate } from '../state/revocations.ts';
 
@@ -42,11 +42,12 @@ function textsOf(path: string, files: FileReader, onUnreadable: (error: unknown)
       `-----BEGIN CERTIFICATE-----\n${bytes.toString('base64').replace(/.{64}(?=.)/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
     ];
   const text = pemText(bytes);
-  if (!/client-certificate(?:-data)?["']?\s*:/.test(text)) return [text];
+  const names = /client-certificate(?:-data)?["']?\s*:/;
+  if (!names.test(text.includes('-----BEGIN ') ? text : readText(path, WHAT, files))) return [text];
   const file: KubeconfigFile = {
     path,
     text: readText(path, WHAT, files),
-    readFile: (named) => pemText(readBytes(named, WHAT, files)),
+    readFile: (named) => readBytes(named, WHAT, files),
     createError: (problem) => new UsageError(`${path}: ${problem}. Nothing was revoked`),
   };
   return parseKubeconfig([file]).user.flatMap((user) => {

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto';
 import { dirname, join, resolve } from 'node:path';
 import { parseYamlDocuments } from '../../../apiserver/scheme/yaml-text.ts';
-import { userText } from '../../../base/user-text.ts';
-import { readBytes, readPem } from '../../../config/files.ts';
+import { readPem, readText } from '../../../config/files.ts';
 import type { Disk, FileReader } from '../../../io/interfaces.ts';
 import { writeText } from '../state/checked-files.ts';
 import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
@@ -28,23 +27,35 @@ export const PATH_FIELDS = [
   'tokenFile',
 ];
 
+/** The settings and fields that name a PEM file. All others name text. */
+const PEM_FILES = [
+  'kubelet-certificate-authority',
+  'oidc-ca-file',
+  'requestheader-client-ca-file',
+  'service-account-key-file',
+  'certificate-authority',
+  'client-certificate',
+  'client-key',
+];
+
 const markerOf = (index: number): string => `keelson-file:${index}`;
 
 /** Reads the file of a setting, with the files that it names. Errors: UsageError. */
 export function captureFile(
   path: string,
-  of: { readonly name: string; readonly files: FileReader },
+  of: { readonly name: string; readonly files: FileReader; readonly field?: string },
   depth = 1,
 ): SharedFile {
-  const { name, files } = of;
-  const read = userText(readBytes(path, `--${name}`, files));
-  const content = ('fault' in read ? readPem(path, `--${name}`, files) : read.text).replaceAll('\r\n', '\n');
+  const { name, files, field = name } = of;
+  const content = (PEM_FILES.includes(field) ? readPem : readText)(path, `--${name}`, files).replaceAll('\r\n', '\n');
   const isParsed = name === PROVIDER_CONFIG || (NAMES_FILES.includes(name) && depth < SETTINGS_LIMITS.fileDepth);
   const parts: SharedFile[] = [];
-  const json = JSON.stringify(isParsed ? parseDocument(content) : undefined, (field, value: unknown) => {
+  const json = JSON.stringify(isParsed ? parseDocument(content) : undefined, (key, value: unknown) => {
     const named =
-      PATH_FIELDS.includes(field) && typeof value === 'string' && value !== '' && resolve(dirname(path), value);
-    return named && files.exists(named) ? markerOf(parts.push(captureFile(named, of, depth + 1)) - 1) : value;
+      PATH_FIELDS.includes(key) && typeof value === 'string' && value !== '' && resolve(dirname(path), value);
+    return named && files.exists(named)
+      ? markerOf(parts.push(captureFile(named, { ...of, field: key }, depth + 1)) - 1)
+      : value;
   }) as string | undefined;
   if (json === undefined) return { content };
   // Masters with the same keys agree, whatever the comments in their files.
