@@ -39,7 +39,7 @@ import { listOrStale } from './handlers/stale.ts';
 import { update } from './handlers/update.ts';
 import { watch } from './handlers/watch.ts';
 import type { OpenApi } from './openapi/open-api.ts';
-import { DEFAULT_FEATURES, type Features, isAvailable } from './scheme/features.ts';
+import { BASELINE_FEATURES, type Features, isAvailable } from './scheme/features.ts';
 
 /**
  * Returns the function that serves every request; it never throws. The request is resolved once (`filters/route.ts`),
@@ -114,7 +114,7 @@ function serveRoute(server: ChainParts): Handler {
 }
 
 /** Errors: ApiError 404, in the releases that respond with a Status. */
-function pageNotFound(features = DEFAULT_FEATURES): Reply {
+function pageNotFound(features = BASELINE_FEATURES): Reply {
   if (isAvailable(features, { since: '1.38' })) throw new ApiError(404, 'NotFound', '404 page not found');
   return textReply(404, '404 page not found\n');
 }

@@ -1,5 +1,5 @@
 import type { JsonObject } from './scheme/json.ts';
-import { DEFAULT_RELEASE, minorOf, type Release } from './scheme/releases.ts';
+import { minorOf, type Release, UNRECORDED_RELEASE } from './scheme/releases.ts';
 
 /** Returns a release as kubeadm and image tags name it. */
 export const kubernetesVersionOf = (release: Release): string => `v${release}.0`;
@@ -11,7 +11,7 @@ export const gitVersionOf = (release: Release): string => `${kubernetesVersionOf
  * GET /version. kube-apiserver reports its program's release in `minor` and `gitVersion`, even while it emulates
  * another. Most clients read only those, so here they are the served release too. The numbers are plain integers.
  */
-export function versionDocument(release = DEFAULT_RELEASE): JsonObject {
+export function versionDocument(release = UNRECORDED_RELEASE): JsonObject {
   const minor = minorOf(release);
   return {
     major: '1',

@@ -1,4 +1,4 @@
-import { RELEASES, SETUP_RELEASE } from '../apiserver/scheme/releases.ts';
+import { DEFAULT_RELEASE, RELEASES } from '../apiserver/scheme/releases.ts';
 
 /** The settings of a new cluster, unless a flag overrides them. */
 export const SETUP_DEFAULTS = {
@@ -86,7 +86,7 @@ export const SETUP_SETTING_FLAGS = {
     type: 'text',
     value: 'RELEASE',
     choices: RELEASES,
-    help: `the Kubernetes release of a new cluster (default: the installed kubelet's, or ${SETUP_RELEASE})`,
+    help: `the Kubernetes release of a new cluster (default: the installed kubelet's, or ${DEFAULT_RELEASE})`,
   },
   'cluster-cidr': {
     type: 'list',

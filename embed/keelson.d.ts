@@ -191,7 +191,7 @@ export interface ClusterUser {
 }
 
 export interface ClusterOptions {
-  /** The Kubernetes release whose API is served, from `'1.34'` to `'1.38'`. Default: `'1.36'`. */
+  /** The Kubernetes release whose API is served, from `'1.34'` to `'1.38'`. Default: `dataDir`'s, or `'1.37'`. */
   readonly emulatedVersion?: '1.34' | '1.35' | '1.36' | '1.37' | '1.38' | (string & {});
   /** Number of store members, each with an API server: 1, 3, 5 … Default: 1. */
   readonly members?: number;

@@ -2,15 +2,17 @@ import { nodes as nodeKind } from '../apiserver/api/core/node-kind.ts';
 import { resourcePrefix } from '../apiserver/store/keys.ts';
 import { rangeOf } from '../apiserver/store/range-request.ts';
 import { prefixEnd } from '../base/bytes.ts';
-import { apiServerSettings, storePrefix } from '../config/apiserver/options.ts';
+import { apiServerSettings, readInAnyRelease, storePrefix } from '../config/apiserver/options.ts';
 import type { Settings } from '../config/settings.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Network } from '../io/interfaces.ts';
+import { nodeClock } from '../io/node/clock.ts';
 import type { ClusterKeys } from '../server/apiserver/credentials.ts';
 import { runApiServer } from '../server/apiserver/run.ts';
 import { type InProcess, startInProcess } from '../server/in-process.ts';
 import type { Logger } from '../server/process/log.ts';
 import { type Placement, type RunningComponents, startComponents } from '../server/start.ts';
+import { withStoreDefaults } from '../server/store-defaults.ts';
 import type { ForkSettings } from '../workloads/nodes/fork.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
@@ -48,6 +50,8 @@ export class EmbeddedMachine {
   #running: Running | undefined;
   /** Serializes starts and stops. */
   #last: Promise<void> = Promise.resolve();
+  /** Ends a start that waits for the other members of a new store. */
+  #stopping = new AbortController();
 
   constructor(options: MachineOptions) {
     this.#options = options;
@@ -113,17 +117,18 @@ export class EmbeddedMachine {
     const isBehindFront = front !== undefined;
     const { keys, fork } = apiServer;
     const options = { ...world.serverIo, keys, isEmbedded: true, fork: fork?.settings };
-    const whenFilled = (kv: Promise<KvClient>): Promise<KvClient> => {
-      if (fork === undefined) return kv;
-      const filled = kv.then(fork.fill).then(() => kv);
-      filled.catch(() => undefined); // reported by the server, which waits for it later
-      return filled;
-    };
     const placement: Placement<InProcess> = (settings, components) => {
-      const serving = apiServerSettings(isBehindFront ? settings.with({ 'secure-port': 0 }) : settings);
+      const given = isBehindFront ? settings.with({ 'secure-port': 0 }) : settings;
+      readInAnyRelease(given);
       return startInProcess(components, {
         member: () => startEmbeddedMember(place, names, { network, logger, io: world.storeIo, isBehindFront }),
-        server: (kv) => runApiServer(serving, whenFilled(kv), logger, options),
+        server: async (starting, ended) => {
+          const kv = await starting;
+          const signal = AbortSignal.any([ended, this.#stopping.signal]);
+          const settled = await withStoreDefaults(given, kv, { clock: nodeClock, logger, signal });
+          await fork?.fill(kv);
+          return runApiServer(apiServerSettings(settled), kv, logger, options);
+        },
         wrapKv: (kv) => world.activity.counted(kv),
       });
     };
@@ -132,7 +137,9 @@ export class EmbeddedMachine {
   }
 
   stop(): Promise<void> {
+    this.#stopping.abort();
     return this.between(async () => {
+      this.#stopping = new AbortController();
       const running = this.#running;
       this.#running = undefined;
       this.#options.front?.close('clean');

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
+import { DEFAULT_RELEASE } from '../apiserver/scheme/releases.ts';
 import { type LogLevel, logLevelOf } from '../config/log-level.ts';
 import type { Settings } from '../config/settings.ts';
 import type { InterceptorHooks } from '../fault-injection/api-interceptor.ts';
@@ -66,7 +67,9 @@ export async function startCluster(
   const directory = await workDirectory(options.dataDir);
   const cluster = new EmbeddedCluster(options, directory);
   try {
-    await cluster.start(options.members ?? 1, settings, { hooks, image, initial });
+    // The initial rows are those of a new cluster, without the record of its release.
+    const chosen = initial ? settings.withDefaults({ 'emulated-version': DEFAULT_RELEASE }) : settings;
+    await cluster.start(options.members ?? 1, chosen, { hooks, image, initial });
     if (manifests.length > 0) await cluster.apply(manifests);
     return cluster;
   } catch (error) {

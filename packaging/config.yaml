@@ -11,10 +11,5 @@ token-file: /etc/keelson/token
 # Further names and addresses by which clients reach the API.
 # tls-san: [api.example.com]
 
-# The Kubernetes release of a new or adopted cluster. In an existing one, only `keelson upgrade` changes it.
-emulated-version: "1.37"
-
-secrets-encryption: true
-
 # On machines with IPv4 and IPv6 addresses, serve both.
 dual-stack: true

@@ -1,4 +1,5 @@
 import type { ApiServer } from '../apiserver/server.ts';
+import { ExitError } from '../config/usage-error.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Components } from './components.ts';
 import type { RunningMember } from './member/run.ts';
@@ -10,20 +11,28 @@ export interface InProcess {
 }
 
 /**
- * Starts a member and an API server without a socket between them. The server loads and generates its keys while the
- * member waits for its disk.
+ * Starts a member and an API server without a socket between them. The server loads its code while the member
+ * waits for its disk.
  */
 export async function startInProcess(
   components: Components,
   start: {
     member(): Promise<RunningMember>;
-    server(kv: Promise<KvClient>): Promise<ApiServer>;
+    /** `signal` aborts when the member has ended, or the start is interrupted. */
+    server(kv: Promise<KvClient>, signal: AbortSignal): Promise<ApiServer>;
     wrapKv?(kv: KvClient): KvClient;
   },
 ): Promise<InProcess> {
   const close = (component: RunningMember | ApiServer): Promise<void> => component.close();
   const starting = components.start(start.member, close);
   const kv = starting.then((member) => start.wrapKv?.(member.kv) ?? member.kv);
-  const [member, server] = await Promise.all([starting, components.start(() => start.server(kv), close), kv]);
+  const ending = new AbortController();
+  const serving = components.start(() => start.server(kv, ending.signal), close);
+  components.defer(() => ending.abort());
+  void starting.then(
+    ({ ended }) => ended.then(({ code, reason }) => ending.abort(new ExitError(code, reason))),
+    () => undefined,
+  );
+  const [member, server] = await Promise.all([starting, serving, kv]);
   return { member, server };
 }

@@ -164,7 +164,7 @@ const SERVER_LEVELS = [
   ['archive', 'controllers', 'start.ts'],
   ['host', 'apiserver'],
   ['master/state', 'membership', 'kubeadm', 'check'],
-  ['master/rollout', 'master/reconciler', 'archiver', 'balance'],
+  ['master/rollout', 'master/reconciler', 'archiver', 'balance', 'store-defaults.ts'],
   ['member'],
   [
     'master/membership',

@@ -1,5 +1,5 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { DEFAULT_FEATURES, type Features } from '../scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../scheme/features.ts';
 import { betaVersions } from './beta-versions.ts';
 import { OLD_VERSIONS } from './old-versions.ts';
 
@@ -50,7 +50,7 @@ export function parseRuntimeConfig(flag: string): RuntimeConfig | string {
 export function servedVersions(
   current: readonly ResourceDefinition[],
   config: RuntimeConfig,
-  features: Features = DEFAULT_FEATURES,
+  features: Features = BASELINE_FEATURES,
 ): readonly ResourceDefinition[] {
   return [
     ...current.filter((definition) => NEEDED.includes(definition.group) || isServed(definition, config)),

@@ -41,7 +41,7 @@ export interface Tuning {
   readonly maxStreams?: number;
   readonly disablesHttp2?: boolean;
   readonly disablesCompression?: boolean;
-  /** The served release and its gates. Default: `DEFAULT_FEATURES`. */
+  /** The served release and its gates. Default: `BASELINE_FEATURES`. */
   readonly features?: Features;
   /** The settings that /flagz shows, without secrets. */
   readonly flags?: Readonly<Record<string, string>>;

@@ -42,7 +42,7 @@ import { clusterLookup, clusterNamespaces, createSecretLabelWriter, systemSecret
 import { collectorGuard } from '../past/collector-guard.ts';
 import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, isAvailable } from '../scheme/features.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import { withDurationMetrics } from './certificate-metrics.ts';
@@ -154,7 +154,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     ports: new NodePorts(store, network.nodePorts, random),
     clock,
   };
-  const features = settings.tuning?.features ?? DEFAULT_FEATURES;
+  const features = settings.tuning?.features ?? BASELINE_FEATURES;
   const families = network.ranges.map(({ family }) => family);
   const builtIns = builtInResources({
     ...reviewHandlers(settings, { tokens: authentication.tokens, authorizer, lookup }),

@@ -14,7 +14,7 @@ import type { StoreRegistry } from '../registry/store-registry.ts';
 import type { Change } from '../registry/update.ts';
 import type { RequestContext, RequestInfo, Verb } from '../request.ts';
 import { writeJson } from '../scheme/exact-json.ts';
-import { DEFAULT_FEATURES, type Features } from '../scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../scheme/features.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import type { LeaderFence } from '../store/leader-fence.ts';
 import { gitVersionOf } from '../version.ts';
@@ -56,7 +56,7 @@ export class ControllerRegistry implements Registry {
   readonly #leader: LeaderFence | undefined;
 
   constructor(parts: RequestParts, identity: Identity, leader: LeaderFence | undefined) {
-    this.#userAgent = `${identity.program}/${gitVersionOf((parts.features ?? DEFAULT_FEATURES).release)}`;
+    this.#userAgent = `${identity.program}/${gitVersionOf((parts.features ?? BASELINE_FEATURES).release)}`;
     this.#parts = parts;
     this.#identity = identity;
     this.#leader = leader;

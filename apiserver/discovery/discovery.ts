@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { RemoteDocumentSource } from '../aggregation/remote-version.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import { MAX_ACCEPTED_TYPES } from '../request.ts';
-import { DEFAULT_FEATURES, type Features } from '../scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../scheme/features.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import {
   aggregated,
@@ -41,7 +41,7 @@ export class Discovery {
   readonly #documents = new Map<string, { readonly body: Buffer; readonly etag: string }>();
 
   /** `remotes`: the APIs of other servers. */
-  constructor(catalog: Catalog, remotes?: RemoteDocumentSource, features = DEFAULT_FEATURES) {
+  constructor(catalog: Catalog, remotes?: RemoteDocumentSource, features = BASELINE_FEATURES) {
     this.#features = features;
     this.#catalog = catalog;
     this.#remotes = remotes;

@@ -4,7 +4,7 @@ import { ApiError } from '../errors.ts';
 import type { Endpoint } from '../filters/exchange.ts';
 import { parseAccept } from '../handlers/negotiation.ts';
 import { bytesReply, type Reply, textReply } from '../handlers/reply.ts';
-import { DEFAULT_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { writeYaml } from '../scheme/yaml-write.ts';
 
@@ -28,11 +28,11 @@ const GROUP = 'config.k8s.io';
 const GATE_OF = { '/flagz': 'ComponentFlagz', '/statusz': 'ComponentStatusz' } as const;
 
 /** Returns the paths of the pages that a server has. */
-export const zPagePaths = (features = DEFAULT_FEATURES): readonly string[] =>
+export const zPagePaths = (features = BASELINE_FEATURES): readonly string[] =>
   Object.entries(GATE_OF).flatMap(([path, gate]) => (isAvailable(features, { gate }) ? [path] : []));
 
 /** Serves /flagz and /statusz. Errors: ApiError 406. Source: apiserver server/flagz, server/statusz. */
-export function zPages({ clock, features = DEFAULT_FEATURES, flags = {}, version }: ZPageParts): Endpoint {
+export function zPages({ clock, features = BASELINE_FEATURES, flags = {}, version }: ZPageParts): Endpoint {
   const paths = zPagePaths(features);
   const startMs = clock.wallMs();
   const flagz = (): Page => ({

@@ -4,7 +4,7 @@ import { attributesOf } from '../authz/authorize.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { badRequest, goQuoted } from '../errors.ts';
 import type { UserInfo } from '../request.ts';
-import { DEFAULT_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
 import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
@@ -12,7 +12,7 @@ import { FILTER_LIMITS } from './limits.ts';
 export const impersonation =
   ({
     authorizer,
-    features = DEFAULT_FEATURES,
+    features = BASELINE_FEATURES,
   }: {
     readonly authorizer: Authorizer;
     readonly features?: Features;

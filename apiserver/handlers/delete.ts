@@ -3,7 +3,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { REGISTRY_LIMITS } from '../registry/limits.ts';
 import { groupResource, metaOf } from '../registry/object-meta.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
-import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, isAvailable } from '../scheme/features.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
@@ -32,7 +32,7 @@ export async function deleteOne(call: ResourceCall): Promise<Reply> {
   const { namespace, name } = placeOf(call);
   const { object: last, gone, removedAt } = await deps.registry.delete(definition, namespace, name, options);
   const resourceVersion = removedAt ?? metaOf(last).resourceVersion ?? '';
-  const version = isAvailable(deps.features ?? DEFAULT_FEATURES, { since: '1.38' }) ? { resourceVersion } : undefined;
+  const version = isAvailable(deps.features ?? BASELINE_FEATURES, { since: '1.38' }) ? { resourceVersion } : undefined;
   const object = version === undefined ? last : { ...last, metadata: { ...last.metadata, ...version } };
   if (gone && definition.strategy.returnsDeleted !== true)
     return documentReply(200, JSON.stringify(deletedStatus(definition, object, version)), layoutOf(call, output));

@@ -1,4 +1,4 @@
-import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, isAvailable } from '../scheme/features.ts';
 import { text } from './query.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
 import { type Selection, select } from './selection.ts';
@@ -8,7 +8,7 @@ import { parseShardSelector } from './shard-selector.ts';
 export function selectionOf(call: ResourceCall, options: Parameters<typeof select>[2]): Selection {
   const selection = select(call.definition, placeOf(call).namespace, options);
   const source = text(call.context.query, 'shardSelector');
-  if (source === '' || !isAvailable(call.deps.features ?? DEFAULT_FEATURES, { gate: 'ShardedListAndWatch' }))
+  if (source === '' || !isAvailable(call.deps.features ?? BASELINE_FEATURES, { gate: 'ShardedListAndWatch' }))
     return selection;
   const shard = parseShardSelector(source);
   return {

@@ -1,5 +1,5 @@
 import { badRequest } from '../errors.ts';
-import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, isAvailable } from '../scheme/features.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { NO_QUORUM } from '../store/quorum-monitor.ts';
 import { reinitializing } from '../store/store-failure.ts';
@@ -46,7 +46,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
     ? await pastState(call, selection, { form, endBookmark: start.endBookmark })
     : undefined;
   const mayCompress =
-    start.endBookmark && isAvailable(deps.features ?? DEFAULT_FEATURES, { gate: 'WatchListCompression' });
+    start.endBookmark && isAvailable(deps.features ?? BASELINE_FEATURES, { gate: 'WatchListCompression' });
   let hasBegun = false;
   return {
     type: 'stream',

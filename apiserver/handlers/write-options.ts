@@ -16,7 +16,7 @@ import {
   parseBody,
 } from '../scheme/decode.ts';
 import { decodeEnvelope } from '../scheme/envelope.ts';
-import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
+import { BASELINE_FEATURES, isAvailable } from '../scheme/features.ts';
 import { type Json, textAt } from '../scheme/json.ts';
 import { deleteOptions as deleteOptionsSchema } from '../scheme/meta-v1.ts';
 import { validateFieldManager } from '../scheme/metadata.ts';
@@ -69,7 +69,7 @@ export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptio
   const object = await readBody(call, (body, maxValues) => sentOptions(call, body, maxValues));
   const isUnsafe =
     object[UNSAFE_OPTION] === true &&
-    isAvailable(call.deps.features ?? DEFAULT_FEATURES, { gate: 'AllowUnsafeMalformedObjectDeletion' });
+    isAvailable(call.deps.features ?? BASELINE_FEATURES, { gate: 'AllowUnsafeMalformedObjectDeletion' });
   const { dryRun = [] } = object;
   const errors = [...dryRunErrors(dryRun), ...(isUnsafe ? unsafeErrors(call, object) : [])];
   if (errors.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', errors);

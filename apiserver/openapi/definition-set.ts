@@ -1,4 +1,4 @@
-import { type Availability, DEFAULT_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
+import { type Availability, BASELINE_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { servedShape } from '../scheme/served-shapes.ts';
@@ -12,7 +12,7 @@ export class DefinitionSet {
   readonly #known = new Map<string, Schema>();
   readonly #written = new Map<string, JsonObject>();
 
-  constructor(dialect: Dialect, features = DEFAULT_FEATURES) {
+  constructor(dialect: Dialect, features = BASELINE_FEATURES) {
     this.#features = features;
     this.#dialect = dialect;
   }

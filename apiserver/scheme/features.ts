@@ -1,5 +1,5 @@
 import { GATES, type Gate, type GateFacts, isOnByDefault } from './gates.ts';
-import { DEFAULT_RELEASE, minorOf, type Release } from './releases.ts';
+import { minorOf, type Release, UNRECORDED_RELEASE } from './releases.ts';
 
 /** What one server serves. It is plain data, so that it can be sent to another process. */
 export interface Features {
@@ -32,5 +32,5 @@ export function featuresOf(release: Release, switched: Readonly<Partial<Record<G
   return { release, disabledGates: (Object.keys(GATES) as Gate[]).filter((gate) => !isOn(gate)) };
 }
 
-/** The features of a server without flags. */
-export const DEFAULT_FEATURES = featuresOf(DEFAULT_RELEASE);
+/** The features of a component that is given none. They never change: every command passes those of its store. */
+export const BASELINE_FEATURES = featuresOf(UNRECORDED_RELEASE);

@@ -1,4 +1,4 @@
-import { DEFAULT_FEATURES, type Features, isAvailable } from './features.ts';
+import { BASELINE_FEATURES, type Features, isAvailable } from './features.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import type { Release } from './releases.ts';
 import type { Schema } from './schema.ts';
@@ -28,7 +28,7 @@ function remembered<K extends object, V>(all: Map<Release, WeakMap<K, V>>, relea
 }
 
 /** Returns a built-in shape as a release has it: always the same record, and the shape itself if nothing differs. */
-export function servedShape(schema: Schema, { release }: Pick<Features, 'release'> = DEFAULT_FEATURES): Schema {
+export function servedShape(schema: Schema, { release }: Pick<Features, 'release'> = BASELINE_FEATURES): Schema {
   const known = remembered(servedShapes, release);
   let served = known.get(schema);
   if (served === undefined) known.set(schema, (served = narrowShape(schema, release)));
@@ -87,7 +87,7 @@ export interface UnservedField {
 export function unservedFields(
   object: JsonObject,
   schema: Schema,
-  { release }: Pick<Features, 'release'> = DEFAULT_FEATURES,
+  { release }: Pick<Features, 'release'> = BASELINE_FEATURES,
 ): readonly UnservedField[] {
   const found: UnservedField[] = [];
   collect(object, schema, release, found);

@@ -5,7 +5,7 @@ import { deviceClass } from '../../apiserver/api/resource/device-class.ts';
 import type { ResourceClaim } from '../../apiserver/api/resource/resource-claim.ts';
 import type { ResourceSlice } from '../../apiserver/api/resource/resource-slice.ts';
 import type { Tools } from '../../apiserver/controller-api/record.ts';
-import { DEFAULT_FEATURES } from '../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../apiserver/scheme/features.ts';
 import { WORKLOAD_LIMITS } from '../../workloads/limits.ts';
 import { claimedDevices } from '../../workloads/scheduler/devices/claims.ts';
 import { Inventory } from '../../workloads/scheduler/devices/inventory.ts';
@@ -46,7 +46,7 @@ function cpuMsPerPod(nodeCount: number): number {
   const inventory = new Inventory();
   inventory.load(slices, claims);
   const tools = {
-    features: DEFAULT_FEATURES,
+    features: BASELINE_FEATURES,
     clock: { nowMs: () => 0 },
     get: (shape: unknown) => (shape === deviceClass ? CLASS : CLAIM),
     list: () => [],

@@ -9,7 +9,7 @@ export async function found(life: Life, size: number): Promise<void> {
   const boxes = lab.boxes.slice(0, size);
   const own = {
     'emulated-version': prng.pick(['1.35', '1.36']),
-    ...(prng.chance(0.5) && { 'secrets-encryption': 'true' }),
+    'secrets-encryption': String(prng.chance(0.5)),
   };
   const isListed = prng.chance(0.4);
   for (const box of isListed ? boxes : boxes.slice(0, 1)) {

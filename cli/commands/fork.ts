@@ -25,7 +25,7 @@ export function forkCommand(exit: (code: number) => void): Command {
     `
 Examples:
   keelson fork --kubeconfig ~/.kube/config --context prod
-  keelson fork etcd.db --emulated-version 1.37
+  keelson fork etcd.db --emulated-version 1.38
   keelson fork --backup-url s3://backups/prod --backup-key-file backup.key --at "10m ago"
   keelson fork etcd.db --save prod.fork`,
   );

@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { SETUP_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
@@ -28,7 +27,7 @@ export function serverCommand(exit: (code: number) => void): Command {
     'after',
     `
 Examples:
-  keelson server --init --emulated-version ${SETUP_RELEASE}
+  keelson server --init
   keelson server --join https://10.0.0.1:6443 --token TOKEN
   keelson server --adopt /etc/kubernetes
   keelson server --data-dir ./keelson

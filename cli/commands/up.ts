@@ -1,4 +1,4 @@
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isatty } from 'node:tty';
@@ -23,6 +23,7 @@ import { environmentOfChildren } from '../up/environment.ts';
 import { welcome } from '../up/welcome.ts';
 import { leafCommand } from './leaf.ts';
 
+const RELEASE_FLAG = 'emulated-version';
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
 const isDetached = process.env[DETACHED] !== undefined;
 /** The file to which a detached cluster logs once its terminal is gone. */
@@ -77,7 +78,7 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
     freePorts: settings.has('port'),
   };
   const { plan: found, isNew } = await planCluster(request);
-  const plan = withRelease(found, settings.get('emulated-version'), { isNew });
+  const plan = isNew || settings.has(RELEASE_FLAG) ? withRelease(found, settings.get(RELEASE_FLAG), { isNew }) : found;
   if (isNew) await assertPortsFree(plan, isNew);
   checkDirectory('data-dir', dataDir);
   const { lockedDirectory } = await import('../../server/process/locked-directory.ts');
@@ -113,7 +114,7 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
       innerPeerPorts: settings.get('allow-faults') ? await portsBeside(plan) : undefined,
       print: printLine,
     });
-    return await run(cluster, { settings, dataDir, consolePort, newest: plan.newestRelease });
+    return await run(cluster, { settings, dataDir, consolePort, newest: isNew ? undefined : plan.newestRelease });
   } finally {
     await lock.release();
   }
@@ -128,8 +129,11 @@ async function checkPassed(settings: Settings): Promise<void> {
     !settings.names().some((name) => name in APISERVER_SETTINGS && !(name in ARCHIVE_SETTINGS) && name !== 'log-level')
   )
     return;
-  const { apiServerSettings } = await import('../../config/apiserver/options.ts');
-  apiServerSettings(settings);
+  const { apiServerSettings, readInAnyRelease } = await import('../../config/apiserver/options.ts');
+  const { planPath } = await import('../up/plan.ts');
+  // The release of an existing cluster is in its store.
+  if (settings.has(RELEASE_FLAG) || !existsSync(planPath(settings.get('data-dir')))) apiServerSettings(settings);
+  else readInAnyRelease(settings);
 }
 
 function printLine(line: string): void {
@@ -157,7 +161,7 @@ interface RunOptions {
   readonly settings: Settings;
   readonly dataDir: string;
   readonly consolePort: number | undefined;
-  /** The newest Kubernetes release that the cluster has served. */
+  /** The newest Kubernetes release that an existing cluster has served. */
   readonly newest: Release | undefined;
 }
 
@@ -183,7 +187,7 @@ async function run(
   if (running === undefined) return asked;
   let opening: Promise<{ close(): Promise<void> } | undefined> | undefined;
   try {
-    if (newest !== undefined && newest !== settings.get('emulated-version')) {
+    if (newest !== undefined && newest !== settings.given(RELEASE_FLAG)) {
       const { describeNewerObjects } = await import('../up/newer-objects.ts');
       const failed = (error: unknown): string[] => [`cannot check for objects of Kubernetes ${newest}: ${error}`];
       for (const line of await describeNewerObjects(cluster, { settings, newest }).catch(failed))

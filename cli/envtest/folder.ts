@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readlink, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readlink, realpath, rename, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import type { Given } from '../../config/flag.ts';
@@ -22,8 +22,7 @@ export async function prepareEnvtestFolder(given: Given, dir?: string): Promise<
   await mkdir(folder, { recursive: true });
   for (const name of ['etcd', 'kube-apiserver']) await link(join(folder, name), program);
   await linkKubectl(join(folder, 'kubectl'));
-  if (lines === '') await rm(flagsFileIn(folder), { force: true });
-  else await replaceFile(flagsFileIn(folder), lines);
+  await replaceFile(flagsFileIn(folder), lines);
   return folder;
 }
 

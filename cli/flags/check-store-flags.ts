@@ -1,5 +1,5 @@
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
-import { RELEASE_ROW } from '../../config/table/release.ts';
+import { SOURCE_RELEASE_ROW } from '../../config/table/release.ts';
 
 /** The flags that say how API servers stored their objects. */
 export const STORED_DATA_FLAGS = {
@@ -22,5 +22,5 @@ export const CHECK_STORE_FLAGS = {
   ...CREDENTIAL_FLAGS,
   timeout: { type: 'duration', help: 'timeout for each read', default: '30s' },
   ...STORED_DATA_FLAGS,
-  'emulated-version': RELEASE_ROW,
+  'emulated-version': SOURCE_RELEASE_ROW,
 } as const;

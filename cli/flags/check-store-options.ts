@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { featuresOf } from '../../apiserver/scheme/features.ts';
+import { UNRECORDED_RELEASE } from '../../apiserver/scheme/releases.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG } from '../../config/master-flags.ts';
@@ -17,7 +18,7 @@ export interface CheckStoreSettings extends CheckOptions {
   readonly source: { readonly snapshot: string } | { readonly connections: readonly KvClientOptions[] };
   /** The directory of the master whose running cluster is checked. */
   readonly root: string | undefined;
-  /** Whether the release that masters have recorded in a snapshot replaces that of `features`. */
+  /** Whether the release that the store records replaces that of `features`. */
   readonly usesStoredRelease: boolean;
   /** The deadline of each read. */
   readonly timeoutMs: number;
@@ -47,7 +48,7 @@ export function checkStoreSettings(
       : { connections: own === undefined ? [findStore(selection, environment)] : storesOf(own, connectionFlags) },
     ...storedDataOf(flags, own ?? forOtherData(master)),
     root: own?.root,
-    features: featuresOf(flags.given('emulated-version') ?? release ?? flags.get('emulated-version')),
+    features: featuresOf(flags.given('emulated-version') ?? release ?? UNRECORDED_RELEASE),
     usesStoredRelease: flags.given('emulated-version') === undefined,
     timeoutMs: flags.get('timeout'),
   };

@@ -1,4 +1,3 @@
-import { DEFAULT_RELEASE } from '../../apiserver/scheme/releases.ts';
 import type { Given } from '../../config/flag.ts';
 import { RELEASE_ROW } from '../../config/table/release.ts';
 import { parseFlags } from '../../config/values.ts';
@@ -40,11 +39,12 @@ const FINALIZING: readonly WorkloadController[] = ['pv-protection', 'pvc-protect
 /** Returns the lines of a folder's file of flags. Errors: UsageError. */
 export function folderFlags(given: Given): readonly string[] {
   const flags = parseFlags(ENVTEST_FLAGS, given);
-  const release = flags.get('emulated-version');
+  const release = flags.given('emulated-version');
   const nodes = flags.get('simulated-nodes');
   const controllers = flags.get('controllers') ? [`--controllers=*,${FINALIZING.join()}`] : [];
   return [
-    ...(release === DEFAULT_RELEASE ? [] : [`--emulated-version=${release}`]),
+    '--allow-privileged=true',
+    ...(release === undefined ? [] : [`--emulated-version=${release}`]),
     ...(nodes === undefined ? controllers : ['--controllers=*,workloads', `--simulated-nodes=${nodes}`]),
     ...(flags.get('allow-faults') ? [ALLOW_FAULTS] : []),
     ...(flags.get('allow-faults') || flags.get('exit-with-test') ? [EXIT_WITH_TEST] : []),

@@ -1,14 +1,12 @@
 import { section } from '../../config/setting.ts';
-import { RELEASE_ROW } from '../../config/table/release.ts';
+import { SOURCE_RELEASE_ROW } from '../../config/table/release.ts';
 import { EMBED_LIMITS } from '../../embed/limits.ts';
 import { CHAOS_TEST_FLAGS } from '../../fault-search/flags.ts';
-
-const { default: _, ...RELEASE } = RELEASE_ROW;
 
 /** The flags of `keelson fork` that do not concern its source. */
 export const FORK_FLAGS = section({ group: 'The fork' }, {
   save: { type: 'file', help: 'write the fork to this new file instead of starting it' },
-  'emulated-version': { ...RELEASE, derived: "the source's" },
+  'emulated-version': SOURCE_RELEASE_ROW,
   members: {
     type: 'integer',
     min: 1,

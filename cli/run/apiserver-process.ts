@@ -1,5 +1,5 @@
 import type { Filter } from '../../apiserver/filters/exchange.ts';
-import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
+import { apiServerSettings, readInAnyRelease, storeSettings } from '../../config/apiserver/options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { startEnvtestServer } from '../../embed/control/envtest.ts';
@@ -8,16 +8,18 @@ import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { apiInterceptor } from '../../fault-injection/api-interceptor.ts';
 import { linkToSupervisor } from '../../fault-injection/child-channel.ts';
 import { SUITE_SOCKET, suiteInterceptor } from '../../fault-injection/suite-channel.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { type RunOptions, runApiServer } from '../../server/apiserver/run.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkApiServer } from '../../server/process/preflight.ts';
 import { reread } from '../../server/process/reread.ts';
-import { runUntilStopped, takesFaults } from '../../server/process/shutdown.ts';
+import { startAndRun, takesFaults } from '../../server/process/shutdown.ts';
+import { withStoreDefaults } from '../../server/store-defaults.ts';
 import { ALLOW_FAULTS, flagsOfLink } from '../flags-file.ts';
 
 /** Runs an API server on a remote store until it is asked to stop, and returns the exit code. Errors: UsageError. */
 export async function runApiServerProcess(given: Settings): Promise<number> {
-  const settings = apiServerSettings(given);
+  const settings = readInAnyRelease(given);
   const store = storeSettings(given);
   const archive = archiveSettings(given, process.env);
   await checkApiServer(settings);
@@ -37,17 +39,20 @@ export async function runApiServerProcess(given: Settings): Promise<number> {
     (changed) => Object.assign(tls, changed),
     { logger, what },
   );
-  const run = (client: KvClient, options: RunOptions) =>
-    runApiServer(settings, client, logger, { ...options, storeServers, archive });
-  const server = flagsOfLink(process.argv[1] ?? '').includes(ALLOW_FAULTS)
-    ? await startEnvtestServer(kv, run)
-    : await run(kv, { interceptor: interceptorFor(kv) });
-  const stop = async (): Promise<void> => {
-    stopRereading();
-    await server.close();
-    await kv.close();
-  };
-  return runUntilStopped(stop, { logger, delayMs: settings.tuning.shutdownDelayMs });
+  return startAndRun(async (signal) => {
+    const serving = apiServerSettings(await withStoreDefaults(given, kv, { clock: nodeClock, logger, signal }));
+    const run = (client: KvClient, options: RunOptions) =>
+      runApiServer(serving, client, logger, { ...options, storeServers, archive });
+    const server = flagsOfLink(process.argv[1] ?? '').includes(ALLOW_FAULTS)
+      ? await startEnvtestServer(kv, run)
+      : await run(kv, { interceptor: interceptorFor(kv) });
+    const stop = async (): Promise<void> => {
+      stopRereading();
+      await server.close();
+      await kv.close();
+    };
+    return { stop, logger, delayMs: settings.tuning.shutdownDelayMs };
+  });
 }
 
 /** Returns the filter for the faults of `keelson up --allow-faults` or `keelson chaos test`, if one of them runs. */

@@ -1,10 +1,9 @@
 import { featuresOf } from '../../apiserver/scheme/features.ts';
-import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
+import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import { rangeOf } from '../../apiserver/store/object-store.ts';
 import { pagesUnder } from '../../apiserver/store/pages.ts';
 import type { Fault } from '../../apiserver/store/unreadable.ts';
 import { checkStore, type Finding, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
-import { utf8Text } from '../../base/bytes.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -15,9 +14,8 @@ import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-cl
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
-import { SETTINGS_RECORD } from '../../server/master/state/settings/record.ts';
-import { releaseOfData, releaseStateOf } from '../../server/master/state/settings/release.ts';
 import { reasonOf } from '../../server/process/connection.ts';
+import { readRecordedRelease, type StoreReader } from '../../server/store-defaults.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { CheckStoreSettings } from '../flags/check-store-options.ts';
@@ -52,9 +50,7 @@ async function checkFile(path: string, settings: CheckStoreSettings): Promise<Om
     const file = await nodeDisk.open(path, 'read');
     try {
       const { revision, under } = await currentValues(file);
-      const release = settings.usesStoredRelease ? await storedRelease(under(SETTINGS_RECORD.key)) : undefined;
-      const options = release === undefined ? settings : { ...settings, features: featuresOf(release) };
-      return { revision, ...(await checkStore(under, options)) };
+      return { revision, ...(await checkInRelease(under, settings)) };
     } finally {
       await file.close();
     }
@@ -64,18 +60,15 @@ async function checkFile(path: string, settings: CheckStoreSettings): Promise<Om
   }
 }
 
-/** Returns the release in the masters' settings, unless they are absent, damaged or of a later Keelson. */
-async function storedRelease(values: AsyncIterable<KeyValue>): Promise<Release | undefined> {
-  for await (const { key, value } of values) {
-    if (key !== SETTINGS_RECORD.key) continue;
-    try {
-      const release = releaseOfData(releaseStateOf(JSON.parse(utf8Text(value))));
-      return RELEASES.find((known) => known === release);
-    } catch {
-      return undefined;
-    }
-  }
-  return undefined;
+/** Checks against the recorded release, unless a flag names one, or the record is unreadable or of a later Keelson. */
+async function checkInRelease(under: StoreReader, settings: CheckStoreSettings): Promise<StoreCheck> {
+  const unlessDenied = (error: unknown): undefined => {
+    if (!(error instanceof StoreError && error.code === 'AUTH_PERMISSION_DENIED')) throw error;
+  };
+  const recorded =
+    settings.usesStoredRelease && (await readRecordedRelease(under, settings.prefix).catch(unlessDenied));
+  const release = RELEASES.find((known) => known === recorded);
+  return checkStore(under, release === undefined ? settings : { ...settings, features: featuresOf(release) });
 }
 
 async function checkRunning(
@@ -90,7 +83,7 @@ async function checkRunning(
     const under = async function* (prefix: string): AsyncGenerator<KeyValue> {
       for await (const { values } of pagesUnder(kv, prefix, { revision, limit: PAGE_OBJECTS }, call)) yield* values;
     };
-    return { revision, ...(await checkStore(under, settings)) };
+    return { revision, ...(await checkInRelease(under, settings)) };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     const why =

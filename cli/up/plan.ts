@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { DEFAULT_RELEASE, minorOf, type Release } from '../../apiserver/scheme/releases.ts';
+import { minorOf, type Release, UNRECORDED_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { readText } from '../../config/files.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
@@ -94,11 +94,12 @@ async function withBalancer(plan: ClusterPlan): Promise<ClusterPlan> {
 
 /** Returns the plan of a cluster that now serves `release`. */
 export function withRelease(plan: ClusterPlan, release: Release, { isNew }: { readonly isNew: boolean }): ClusterPlan {
-  const { newestRelease = isNew ? release : DEFAULT_RELEASE } = plan;
+  const { newestRelease = isNew ? release : UNRECORDED_RELEASE } = plan;
   return { ...plan, newestRelease: minorOf(release) > minorOf(newestRelease) ? release : newestRelease };
 }
 
-const planPath = (dataDir: string): string => join(dataDir, 'cluster.json');
+/** Returns the path of a directory's plan. */
+export const planPath = (dataDir: string): string => join(dataDir, 'cluster.json');
 
 export function savePlan(dataDir: string, plan: ClusterPlan): Promise<void> {
   return writePrivate(planPath(dataDir), `${JSON.stringify(plan, undefined, 2)}\n`);

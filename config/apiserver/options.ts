@@ -15,6 +15,7 @@ import { TokenFileError, tokenFileAuthenticator } from '../../apiserver/authn/to
 import type { Tuning } from '../../apiserver/composition/options.ts';
 import { API_CONTROLLERS } from '../../apiserver/controller-runner/names.ts';
 import type { KubeletAccess } from '../../apiserver/handlers/resource-call.ts';
+import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import type { ClientTls } from '../../etcd-client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
 import type { KeyPair } from '../../pki/certificate.ts';
@@ -133,6 +134,21 @@ export const SWITCHABLE_CONTROLLERS: readonly string[] = [...API_CONTROLLERS, ..
 /** Reads and checks the settings of an API server. Errors: UsageError, one line that names the flag. */
 export function apiServerSettings(settings: Settings): ApiServerSettings {
   return settings.check(() => readSettings(settings));
+}
+
+/**
+ * Reads the API server's settings before the store's release is known, which decides on the valid gates.
+ * Errors: UsageError if they are valid in no release.
+ */
+export function readInAnyRelease(settings: Settings): ApiServerSettings {
+  for (const release of [settings.get('emulated-version'), ...RELEASES]) {
+    try {
+      return apiServerSettings(settings.with({ 'emulated-version': release }));
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+    }
+  }
+  return apiServerSettings(settings);
 }
 
 function readSettings(settings: Settings): ApiServerSettings {
@@ -425,7 +441,9 @@ function pluginConfigurations(
   const path = settings.get(flag);
   if (path === '') return { plugins: {} };
   try {
-    const plugins = readAdmissionConfiguration(path, (file) => readText(file, `--${flag}`));
+    const plugins = readAdmissionConfiguration(path, (file, form) =>
+      (form === 'pem' ? readPem : readText)(file, `--${flag}`),
+    );
     return { plugins, manifests: readStaticManifests(plugins, readFeatures(settings)) };
   } catch (error) {
     if (error instanceof ConfigurationError)

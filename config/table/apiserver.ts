@@ -158,7 +158,12 @@ const OTHER = settingsSection(
       type: 'file',
       help: 'YAML file with rules for the behavior of Pods on simulated nodes',
     }),
-    'emulated-version': cluster('release', RELEASE_ROW),
+    'emulated-version': cluster('release', {
+      ...RELEASE_ROW,
+      derived: Object.fromEntries(
+        APISERVER_MODES.map((mode) => [mode, `the store's, or ${RELEASE_ROW.default} for a new one`]),
+      ),
+    }),
     'feature-gates': cluster('api', {
       type: 'map',
       value: 'NAME=BOOL,...',

@@ -1,5 +1,5 @@
 import { cluster, settingsSection } from '../setting.ts';
-import { APISERVER_MODES } from './modes.ts';
+import { APISERVER_MODES, inClusters } from './modes.ts';
 
 /** The settings that decide what a client may do. */
 export const AUTHORIZATION_SETTINGS = settingsSection(
@@ -47,7 +47,8 @@ export const ADMISSION_SETTINGS = settingsSection(
     'allow-privileged': cluster('admission', {
       type: 'switch',
       help: 'allow privileged and host process containers',
-      default: 'true',
+      defaults: { ...inClusters('true'), server: 'true' },
+      derived: { apiserver: 'false; true on a store of masters, Kubernetes, or Keelson 0.7.0 or earlier' },
     }),
     'enable-admission-plugins': cluster('admission', {
       type: 'list',

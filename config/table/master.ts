@@ -57,7 +57,8 @@ export const MASTER_SETTINGS = settingsSection(
       modes: ['master'],
       group: 'Serving',
       help: "number of the API server's processes, up to 16; auto suits the machine's cores and memory",
-      default: '1',
+      default: 'auto',
+      derived: { master: 'auto, or 1 in a directory that Keelson 0.7.0 or earlier created' },
       choices: ['auto', ...Array.from({ length: 16 }, (_, i) => String(i + 1))],
     }),
     'dual-stack': machine({
@@ -78,6 +79,7 @@ export const MASTER_SETTINGS = settingsSection(
       type: 'switch',
       onRestore: 'newest',
       help: 'encrypt Secrets in the store, with a key that the masters manage',
+      derived: "the cluster's, or true for a new one",
       modes: ['master'],
     }),
   },

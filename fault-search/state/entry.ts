@@ -29,6 +29,9 @@ export interface Entry {
 /** The contents of the store at one moment. */
 export type Snapshot = readonly Entry[];
 
+/** Matches the objects whose names come from the address or the CA of one run's cluster. */
+const OWN_OBJECT = /^\/registry\/(?:masterleases\/|clustertrustbundles\/kubernetes\.io:kube-apiserver-serving:)/;
+
 /** Returns the entry of a row, or undefined for the control plane's own bookkeeping. */
 export function entryOf({ key, value, createRevision, modRevision, lease }: KeyValue): Entry | undefined {
   if (/^\/keelson[/-]|^compact_rev_key$/.test(key)) return undefined;
@@ -37,7 +40,7 @@ export function entryOf({ key, value, createRevision, modRevision, lease }: KeyV
   if (!key.startsWith('/registry/'))
     return { ...row, kind: ETCD_KEY, group: '', namespace: '', name: utf8Text(bytesOf(key)), body: { value: parsed } };
   const name = textAt(parsed, 'metadata', 'name');
-  if (!isObject(parsed) || name === '' || key.startsWith('/registry/masterleases/')) return undefined;
+  if (!isObject(parsed) || name === '' || OWN_OBJECT.test(key)) return undefined;
   const group = textAt(parsed, 'apiVersion').replace(/\/?[^/]*$/, '');
   const namespace = textAt(parsed, 'metadata', 'namespace');
   return { ...row, kind: textAt(parsed, 'kind'), group, namespace, name, body: parsed };

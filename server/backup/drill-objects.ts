@@ -1,5 +1,5 @@
 import { groupBy } from '../../apiserver/scheme/lists.ts';
-import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
+import { RELEASES, type Release, UNRECORDED_RELEASE } from '../../apiserver/scheme/releases.ts';
 import type { Fault } from '../../apiserver/store/unreadable.ts';
 import { checkStore, decodeOnly, type Finding } from '../../apiserver/store-check/check-store.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
@@ -18,8 +18,8 @@ import { transformersOf } from '../master/settings/stored-secrets.ts';
 import { MASTERS_PREFIX } from '../master/state/records.ts';
 import type { SettingsRecord } from '../master/state/settings/record.ts';
 import { SETTINGS_RECORD } from '../master/state/settings/record.ts';
-import { releaseOfData, releaseStateOf } from '../master/state/settings/release.ts';
 import { type ClusterSettings, textIn } from '../master/state/settings/values.ts';
+import { readRecordedRelease } from '../store-defaults.ts';
 
 /** A report lists this many different reasons. */
 const MAX_REASONS = 10;
@@ -100,6 +100,8 @@ export async function findStorage(
   { files, given, cluster, planned }: Knowledge,
 ): Promise<
   Pick<ReadObjects, 'stored' | 'release' | 'isOfMasters'> & {
+    /** Whether the release is known. Otherwise, the store may be one of Kubernetes. */
+    readonly isStated: boolean;
     readonly record: SettingsRecord | undefined;
     readonly settings: ClusterSettings;
   }
@@ -118,7 +120,9 @@ export async function findStorage(
     prefix: given?.prefix ?? storePrefix(textIn((planned ?? settings).values, 'etcd-prefix') || '/registry'),
     transformerOf: given?.transformerOf ?? transformersOf(planned ?? settings),
   };
-  return { stored, release: releaseOfData(releaseStateOf(record)), isOfMasters, record, settings };
+  const recorded = (await readRecordedRelease(values.under, stored.prefix)) as Release | undefined;
+  const isStated = isOfMasters || recorded !== undefined;
+  return { stored, release: recorded ?? UNRECORDED_RELEASE, isStated, isOfMasters, record, settings };
 }
 
 /** Returns one line for each reason, with the first key that it applies to. */

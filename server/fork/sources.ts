@@ -146,8 +146,8 @@ async function readStore(
       transformerOf: readTransformers(flags.get('encryption-provider-config')),
     }),
   };
-  const { stored, release, isOfMasters } = await findStorage(values, { files, given });
-  if (isOfMasters) builder.release = release;
+  const { stored, release, isStated } = await findStorage(values, { files, given });
+  if (isStated) builder.release = release;
   const resources = await storedResources(values.under, stored);
   for await (const value of values.under(`${stored.prefix}/`)) {
     const found = resourceAt(resources, value.key.slice(stored.prefix.length + 1));

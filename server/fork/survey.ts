@@ -3,7 +3,7 @@ import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Service } from '../../apiserver/api/core/service.ts';
 import { formatCidr, type IpAddress, parseIp } from '../../apiserver/api/meta/ip.ts';
 import { at, isArray, type KubeObject, textAt } from '../../apiserver/scheme/json.ts';
-import { DEFAULT_RELEASE, minorOf, RELEASES } from '../../apiserver/scheme/releases.ts';
+import { minorOf, RELEASES, UNRECORDED_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { isSimulatedAddress } from '../../workloads/nodes/addresses.ts';
 import { isHeld } from '../../workloads/nodes/fork.ts';
 import { FORK_LIMITS } from './limits.ts';
@@ -55,7 +55,7 @@ export class Survey {
     const minor = minorIn(stated) ?? this.#kubeadmMinor ?? (this.#kubeletMinor || undefined);
     const sourceRelease = minor === undefined ? undefined : `1.${minor}`;
     const release =
-      minor === undefined ? DEFAULT_RELEASE : (RELEASES.findLast((one) => minorOf(one) <= minor) ?? RELEASES[0]);
+      minor === undefined ? UNRECORDED_RELEASE : (RELEASES.findLast((one) => minorOf(one) <= minor) ?? RELEASES[0]);
     const notes = Object.entries(ABSENT).flatMap(([part, text]) => {
       const names = [...(this.#absent.get(part) ?? [])];
       return names.length === 0 ? [] : [`${text}: ${listNames(names)}.`];

@@ -29,7 +29,7 @@ type Replace = NonNullable<ApiServerChild['replace']>;
 export function preloadApiServer(setting: string, quotaBytes: number): PreloadedApiServer {
   const workers = countWorkers(setting, { cores: availableParallelism(), memoryBytes: memoryLimitBytes(), quotaBytes });
   const processes = new HeadStart(() => (workers > 1 ? spawnPart(DISPATCHER) : spawnPart(SCRIPT, { pipes: 1 })));
-  return { discard: () => processes.discard(), supervise: (parent) => supervise(processes, parent, workers) };
+  return { workers, discard: () => processes.discard(), supervise: (parent) => supervise(processes, parent, workers) };
 }
 
 function supervise(processes: HeadStart, parent: ApiServerParent, workers: number): ApiServerChild {

@@ -1,7 +1,7 @@
 /** Finds the cluster that a machine creates, joins or belongs to. It changes nothing, here or there. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { RELEASES, SETUP_RELEASE } from '../../apiserver/scheme/releases.ts';
+import { DEFAULT_RELEASE, RELEASES } from '../../apiserver/scheme/releases.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { pemBlocks } from '../../base/pem.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
@@ -115,7 +115,7 @@ function defaultAddress({ networks: [first] }: Facts): string {
 }
 
 const defaultRelease = ({ versions }: Facts): ClusterView['release'] =>
-  RELEASES.find((release) => release === versions.kubelet?.slice(0, 2).join('.')) ?? SETUP_RELEASE;
+  RELEASES.find((release) => release === versions.kubelet?.slice(0, 2).join('.')) ?? DEFAULT_RELEASE;
 
 async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
   const address = request.address ?? defaultAddress(facts);

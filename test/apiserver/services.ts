@@ -1,7 +1,7 @@
 import { builtInResources } from '../../apiserver/api/built-ins.ts';
 import type { BuiltInServices } from '../../apiserver/api/services.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
-import { DEFAULT_FEATURES, isAvailable } from '../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES, isAvailable } from '../../apiserver/scheme/features.ts';
 
 /** Services that return every request as its own response. */
 export const echoServices: BuiltInServices = {
@@ -16,4 +16,4 @@ export const echoServices: BuiltInServices = {
 
 /** Returns the built-in kinds that a server without flags has. */
 export const defaultKinds = (): readonly ResourceDefinition[] =>
-  builtInResources(echoServices).filter(({ availability = {} }) => isAvailable(DEFAULT_FEATURES, availability));
+  builtInResources(echoServices).filter(({ availability = {} }) => isAvailable(BASELINE_FEATURES, availability));

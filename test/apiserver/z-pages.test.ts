@@ -24,7 +24,7 @@ it('serves /flagz without secrets and /statusz, to users who may monitor', async
   assert.deepEqual([flagz.kind, flagz.flags['event-ttl']], ['Flagz', settings.textOf('event-ttl')]);
   assert.doesNotMatch(JSON.stringify([text, flagz]), /hunter2/);
   const { body } = await get('/statusz', as('Statusz'));
-  assert.deepEqual([body.apiVersion, body.emulationVersion], ['config.k8s.io/v1beta1', '1.36']);
+  assert.deepEqual([body.apiVersion, body.emulationVersion], ['config.k8s.io/v1beta1', '1.37']);
   for (const path of body.paths) assert.ok((await get('/')).body.paths.includes(path), path);
   for (const headers of [as('Flagz'), { accept: 'application/json' }])
     assert.equal((await get('/statusz', headers)).code, 406);

@@ -44,12 +44,14 @@ test('envtest prints a folder of links, and replaces no other program', { timeou
   await rm(kubectl);
   await writeFile(kubectl, 'own');
   assert.deepEqual(readFlagsIn(folder), [
+    '--allow-privileged=true',
     '--emulated-version=1.37',
     '--controllers=*,workloads',
     '--simulated-nodes=2',
   ]);
   assert.equal((await envtest()).stdout, `${folder}\n`);
-  assert.deepEqual(await readdir(folder), ['etcd', 'kube-apiserver', 'kubectl', 'tools']);
+  assert.deepEqual(await readdir(folder), ['etcd', 'keelson-flags', 'kube-apiserver', 'kubectl', 'tools']);
+  assert.deepEqual(readFlagsIn(folder), ['--allow-privileged=true']);
   assert.equal(await readFile(kubectl, 'utf8'), 'own');
   for (const name of ['etcd', 'kube-apiserver']) {
     assert.match(await readlink(join(folder, name)), /bin\/keelson\.mjs$/);

@@ -73,7 +73,7 @@ it('flags of kube-apiserver that cannot work are rejected with the reason', () =
 it('--request-timeout ends a request whose body never arrives, and --feature-gates reaches the server', async (t) => {
   const gates =
     'KubeletInUserNamespace=true,ImageVolume=true,ClusterTrustBundle=false,WatchList=true,kube:WatchList=false';
-  const flags = { controllers: '', 'request-timeout': '1s', 'feature-gates': gates };
+  const flags = { 'emulated-version': '1.36', controllers: '', 'request-timeout': '1s', 'feature-gates': gates };
   const cluster = await startCluster({ nodes: 0, flags });
   t.after(() => cluster.stop());
   const tls = await adminTls(cluster);

@@ -49,7 +49,8 @@ test('masters share their settings, change them together, and are restored with 
 
   await t.test("a joining master receives the founder's settings and files", async () => {
     await writeFile(at('tokens.csv'), '\ufeffopen-sesame,ali,1\r\n');
-    const founded = await first.start(['server', '--init', WITHOUT_WORKLOADS, `--token-auth-file=${at('tokens.csv')}`]);
+    const own = ['--secrets-encryption=false', `--token-auth-file=${at('tokens.csv')}`];
+    const founded = await first.start(['server', '--init', WITHOUT_WORKLOADS, ...own]);
     await rm(at('tokens.csv'));
     await Promise.all([second, third].map((machine) => machine.start(joinArgs(founded))));
     assert.match(await whoIs(third), /ali/);

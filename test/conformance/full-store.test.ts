@@ -64,7 +64,7 @@ test("an operator's commands work on a full store, also with a master down", asy
   await expect(['cluster remove m3', /removed m3/]);
   await expect(['certs rotate', /rotated/]);
   await expect(['certs rotate --ca', /--finish/]);
-  await expect(['config set secrets-encryption=true', /the store is full/, 1]);
+  await expect(['config set secrets-encryption=false', /the store is full/, 1]);
   await Promise.all([m1, m2].map(({ server }) => server?.stop('SIGKILL')));
   await expect(['cluster recover --dry-run', /would make/]);
   await expect(['cluster recover', /is now the only master/]);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startCluster } from '../../embed/start-cluster.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
 import { ask } from './ask.ts';
 
 test('emulatedVersion chooses the version, the kinds and the nodes', { timeout: 120_000 }, async (t) => {
@@ -18,3 +19,18 @@ test('emulatedVersion chooses the version, the kinds and the nodes', { timeout: 
 
 test('emulatedVersion must be a release', () =>
   assert.rejects(startCluster({ emulatedVersion: '1.33' }), /emulatedVersion must be one of the strings 1.34, /));
+
+test('a new cluster serves the default release, and a dataDir keeps its own', { timeout: 120_000 }, async (t) => {
+  const { path: dataDir, remove } = await temporaryFolder();
+  t.after(remove);
+  const served = [];
+  for (const options of [{}, { emulatedVersion: '1.35' }, {}]) {
+    const cluster = await startCluster({ dataDir, nodes: 0, ...options });
+    try {
+      served.push((await ask(cluster.kubeconfig, 'GET', '/version')).body.minor);
+    } finally {
+      await cluster.stop();
+    }
+  }
+  assert.deepEqual(served, ['37', '35', '35']);
+});

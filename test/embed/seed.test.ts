@@ -30,7 +30,7 @@ spec:
 
 /** Matches the objects that hold the keys and ports of this particular cluster. */
 const OWN =
-  /kube-root-ca\.crt|extension-apiserver-authentication|default\/kubernetes$|^\/keelson\/registry\/controllers/;
+  /kube-root-ca\.crt|clustertrustbundles|extension-apiserver-authentication|default\/kubernetes$|^\/keelson\/registry\/controllers/;
 
 /** Returns every stored object of a cluster after eleven minutes, with the revisions that wrote it. */
 async function lifeOf(seed: number): Promise<readonly string[]> {

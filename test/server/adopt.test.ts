@@ -308,11 +308,11 @@ test('the switch waits for a kube-apiserver that renews its Lease, but not for o
   assert.equal(await outcomeOf('apiserver-operator'), 'none');
 });
 
-test('an adopted cluster gets the release that the user names, or else the default unless its own is newer', () => {
+test('an adopted cluster gets the release that the user names, or else keeps its own', () => {
   for (const [version, flags, named, release, findings] of [
-    ['v1.34.3', '', undefined, '1.36', /^difference: .* from 1\.34 to 1\.36; .* or add --emulated-version=1\.34$/],
-    ['v1.34.3', '', '1.34', '1.34', /^$/],
-    ['v1.33.4', '', '1.34', '1.34', /^difference: .* from 1\.33 to 1\.34; .* go back$/],
+    ['v1.34.3', '', undefined, '1.34', /^$/],
+    ['v1.34.3', '', '1.36', '1.36', /^difference: .* from 1\.34 to 1\.36; .* or add --emulated-version=1\.34$/],
+    ['v1.33.4', '', undefined, '1.34', /^difference: .* from 1\.33 to 1\.34; .* go back$/],
     ['v1.37.1', '', undefined, '1.37', /^$/],
     ['v1.37.1', '', '1.36', '1.36', /^blocker: this is 1\.37, but --emulated-version is 1\.36$/],
     ['v1.37.1', '--emulated-version=kube=1.35', undefined, '1.35', /^$/],

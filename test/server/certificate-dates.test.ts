@@ -23,18 +23,19 @@ after(() => folder.remove());
 const WARNING = /"level":"warn"[^\n]*"notAfter":"Jan {2}1 00:00:00 2021 GMT"[^\n]*has expired or is not valid yet/;
 
 test('a member and an API server warn of an expired certificate', { timeout: 60_000 }, async () => {
-  const [client, peer, secure] = await freePorts(3);
+  const [client, peer, secure, plain] = await freePorts(4);
   const url = `https://127.0.0.1:${client}`;
+  const store = `http://127.0.0.1:${plain}`;
   const member = start(process.execPath, [
     ...[KEELSON, 'member', '--data-dir', join(folder.path, 'm1')],
-    ...['--listen-client-urls', url, '--advertise-client-urls', url],
+    ...['--listen-client-urls', `${url},${store}`, '--advertise-client-urls', url],
     ...['--listen-peer-urls', `http://127.0.0.1:${peer}`],
     ...['--cert-file', expired.cert, '--key-file', expired.key],
   ]);
   try {
     await member.waitFor(WARNING, 30_000);
     const server = start(process.execPath, [
-      ...[KEELSON, 'apiserver', '--etcd-servers', url, '--cert-dir', join(folder.path, 'api')],
+      ...[KEELSON, 'apiserver', '--etcd-servers', store, '--cert-dir', join(folder.path, 'api')],
       ...['--bind-address', '127.0.0.1', '--secure-port', String(secure)],
       ...['--tls-cert-file', expired.cert, '--tls-private-key-file', expired.key],
     ]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { featuresOf } from '../../apiserver/scheme/features.ts';
-import { DEFAULT_RELEASE } from '../../apiserver/scheme/releases.ts';
+import type { Release } from '../../apiserver/scheme/releases.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { workloads } from '../../workloads/workloads.ts';
@@ -22,7 +22,7 @@ describe('the add-ons of one cluster', () => {
   let controllers: readonly string[] = [];
   after(() => server.close());
 
-  async function restart(flags: Record<string, string>, release = DEFAULT_RELEASE): Promise<void> {
+  async function restart(flags: Record<string, string>, release: Release = '1.36'): Promise<void> {
     await server?.close();
     const { addons } = apiServerSettings(Settings.of('master', flags));
     const tuning = { features: featuresOf(release) };

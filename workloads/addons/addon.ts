@@ -3,7 +3,7 @@ import { serviceAccount } from '../../apiserver/api/core/service-account.ts';
 import { clusterRoleBinding } from '../../apiserver/api/rbac/cluster-role-binding.ts';
 import type { Stored } from '../../apiserver/controller-api/informer.ts';
 import type { New, Tools } from '../../apiserver/controller-api/record.ts';
-import { DEFAULT_FEATURES, type Features } from '../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../../apiserver/scheme/features.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import type { AddonSettings } from './settings.ts';
 
@@ -47,7 +47,7 @@ export function chooseImage(
   defaultOf: (features: Features) => string,
 ): Record<'image' | 'input', string> {
   const image = chosen || defaultOf(features);
-  return { image, input: chosen === '' && image === defaultOf(DEFAULT_FEATURES) ? '' : image };
+  return { image, input: chosen === '' && image === defaultOf(BASELINE_FEATURES) ? '' : image };
 }
 
 /** Reports whether Keelson may change and delete an object. */

@@ -1,5 +1,5 @@
 import type { UserInfo } from '../../request.ts';
-import { DEFAULT_FEATURES, type Features, isAvailable } from '../../scheme/features.ts';
+import { BASELINE_FEATURES, type Features, isAvailable } from '../../scheme/features.ts';
 import { parseFieldSelector, requiredValue } from '../../selectors/field-selector.ts';
 import type { AccessAttributes, AccessDecision, Authorizer } from '../authorizer.ts';
 import { COMPONENT_ROLES } from '../policy/components.ts';
@@ -43,7 +43,7 @@ const DECIDERS: Readonly<Record<string, (asked: NodeRequest) => Decided>> = {
  * It decides for users named `system:node:NAME` in the group system:nodes, and has no opinion on others. Source:
  * plugin/pkg/auth/authorizer/node.
  */
-export function nodeAuthorizer(index: NodeIndex, features = DEFAULT_FEATURES): Authorizer {
+export function nodeAuthorizer(index: NodeIndex, features = BASELINE_FEATURES): Authorizer {
   const rules = availableLines(COMPONENT_ROLES['system:node'] ?? [], features).map(ruleOf);
   return {
     name: 'Node',

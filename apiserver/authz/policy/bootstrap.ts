@@ -3,7 +3,7 @@ import type { ClusterRoleBinding } from '../../api/rbac/cluster-role-binding.ts'
 import type { PolicyRule, Subject } from '../../api/rbac/rbac-shapes.ts';
 import type { Role } from '../../api/rbac/role.ts';
 import type { RoleBinding } from '../../api/rbac/role-binding.ts';
-import { DEFAULT_FEATURES, type Features } from '../../scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../../scheme/features.ts';
 import type { ObjectMeta } from '../../scheme/meta-v1.ts';
 import { AGGREGATED_ROLES, AGGREGATION_LABELS, CLUSTER_ROLE_BINDINGS, ROLE_BINDINGS } from './bindings.ts';
 import { COMPONENT_ROLES } from './components.ts';
@@ -17,7 +17,7 @@ const API_VERSION = 'rbac.authorization.k8s.io/v1';
 const GROUP = 'rbac.authorization.k8s.io';
 
 /** Returns every RBAC object of a fresh cluster, roles before the bindings that name them. */
-export function bootstrapPolicy(features = DEFAULT_FEATURES): {
+export function bootstrapPolicy(features = BASELINE_FEATURES): {
   readonly clusterRoles: readonly ClusterRole[];
   readonly clusterRoleBindings: readonly ClusterRoleBinding[];
   readonly roles: readonly Role[];

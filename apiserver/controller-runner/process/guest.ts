@@ -4,7 +4,7 @@ import type { Clock } from '../../../io/interfaces.ts';
 import type { ApiClient, Credentials, Extension } from '../../controller-api/api-client.ts';
 import type { EventSubject } from '../../controller-api/record.ts';
 import { readJson, writeJson } from '../../scheme/exact-json.ts';
-import { DEFAULT_FEATURES, type Features } from '../../scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../../scheme/features.ts';
 import type { Controller } from '../controller.ts';
 import type { ResourceName } from '../object-calls.ts';
 import { type PauseState, runnable } from '../operator-pause.ts';
@@ -72,7 +72,7 @@ class Guest {
     this.#guard = new TaskGuard(tracer);
     this.#services = {
       // The host's first message replaces them.
-      features: DEFAULT_FEATURES,
+      features: BASELINE_FEATURES,
       guard: (call) => this.#guard.run(call),
       clock,
       random,

@@ -128,8 +128,7 @@ export class SimBox implements Box {
   get #settings(): Settings {
     const own = { name: this.name, 'advertise-address': this.address, 'data-dir': ROOT };
     const archive = this.archiveUrl && { 'backup-url': this.archiveUrl, 'backup-key-file': KEY_FILE };
-    const { processes } = this.#site.world.plan;
-    const workers = processes !== undefined && { 'apiserver-workers': String(processes) };
+    const workers = { 'apiserver-workers': String(this.#site.world.plan.processes ?? 1) };
     return Settings.of('master', { ...FLAGS, ...workers, ...archive, ...own, ...this.flags }).on(this.volume.files);
   }
 

@@ -52,6 +52,7 @@ export function createRuntime(
       return running;
     },
     preloadApiServer: (workers) => ({
+      workers: Number(workers),
       discard: () => undefined,
       supervise: (parent) => {
         const supervised = { parent, logger, observer, member: member as Member };

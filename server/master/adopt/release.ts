@@ -1,11 +1,11 @@
 /** The release of a kubeadm cluster, and the one that it gets. */
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import {
-  DEFAULT_RELEASE,
   minorOf,
   NEWEST_RELEASE,
   RELEASES,
   type Release,
+  UNRECORDED_RELEASE,
 } from '../../../apiserver/scheme/releases.ts';
 import type { Findings } from '../../kubeadm/findings.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
@@ -26,14 +26,8 @@ export const servedMinorOf = ({ flags, image }: Manifest): number => minorIn(fla
 const closestTo = (apiServer: Manifest): Release | undefined =>
   RELEASES.find((release) => minorOf(release) >= servedMinorOf(apiServer));
 
-/**
- * Returns the release of an adopted cluster if the user names none. Like every server, it gets the default, unless that
- * is older than its own or its kube-apiserver emulates another.
- */
-export function defaultReleaseOf(apiServer: Manifest): Release {
-  const keepsOwn = apiServer.flags.has(RELEASE_FLAG) || servedMinorOf(apiServer) > minorOf(DEFAULT_RELEASE);
-  return (keepsOwn && closestTo(apiServer)) || DEFAULT_RELEASE;
-}
+/** Returns the release of an adopted cluster if the user names none: like every existing store, it keeps its own. */
+export const defaultReleaseOf = (apiServer: Manifest): Release => closestTo(apiServer) ?? UNRECORDED_RELEASE;
 
 /** Compares the release of the control plane with the one that Keelson will serve. */
 export function checkVersion({ apiServer, release, kept }: Adopted, findings: Findings): void {

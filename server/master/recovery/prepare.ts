@@ -10,13 +10,14 @@ import { UsageError } from '../../../config/usage-error.ts';
 import { archivedCopy } from '../../archiver/drill-keys.ts';
 import type { Host } from '../../host/host.ts';
 import { archiveValuesOf } from '../settings/archive.ts';
-import { captureOverrides, initialSettings, resolveSettings } from '../settings/convert.ts';
+import { captureOverrides, initialSettings, resolveSettings, withRecordedRelease } from '../settings/convert.ts';
 import { writeText } from '../state/checked-files.ts';
 import { defaultShared } from '../state/derived-settings.ts';
 import { type MasterRecord, storeAccess } from '../state/directory.ts';
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { readIntactCopy } from '../state/settings/copy.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
+import { RELEASE_FLAG } from '../state/settings/release.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
 import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
@@ -51,12 +52,16 @@ export async function planForDirectory(store: StoreView, options: DirectoryOptio
   const { host, kind, pki, record, given, isConnected = false } = options;
   const files = readKeyFiles({ ...host, pki });
   const shared = record?.shared ?? readIntactCopy({ ...host, pki })?.shared;
+  const settings = settingsIn(files, shared);
+  const keepsRecorded = settings.version === 0 && !given?.has(RELEASE_FLAG);
   const source: Source = {
     kind,
     isConnected,
     keys: files,
     lineage: record?.lineage,
-    settings: settingsIn(files, shared),
+    settings: keepsRecorded
+      ? { ...settings, values: await withRecordedRelease(settings.values, store.under) }
+      : settings,
     flags: given && captureOverrides(given).values,
   };
   const records = await readRecords(store.under);

@@ -61,8 +61,9 @@ export function masterPlacement({ host, runtime, notices, exitsWhenReady = false
     logNotices(opened.master.logger, notices);
     // Only a single process can take the port from a running kube-apiserver.
     const isAdopting = portTakerOf(opened.master.record, host) !== undefined;
+    const isSized = settings.has('apiserver-workers') || opened.master.record.sizesWorkers;
     const preloaded = runtime.preloadApiServer(
-      isAdopting ? '1' : settings.get('apiserver-workers'),
+      isSized && !isAdopting ? settings.get('apiserver-workers') : '1',
       settings.get('quota-backend-bytes'),
     );
     components.defer(() => preloaded.discard());
@@ -117,7 +118,7 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
     return server.close();
   });
 
-  const ofSettings = settingsReconcilers(master, start, { local, member });
+  const ofSettings = settingsReconcilers(master, start, { local, member, workers: process.preloaded.workers });
   const isFounder = master.record.state === 'founding';
   const ready = server.ready.then(async () => {
     // The founder's flags become the cluster's before any master can join.

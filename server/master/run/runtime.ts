@@ -23,6 +23,8 @@ export interface MasterRuntime extends MemberRuntime {
 
 /** An API server's process that waits for its assignment. */
 export interface PreloadedApiServer {
+  /** The number of processes that will serve requests. */
+  readonly workers: number;
   supervise(parent: ApiServerParent): ApiServerChild;
   /** Ends the process unless it has been started. */
   discard(): void;

@@ -2,16 +2,18 @@
 
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { apiServerSettings } from '../../../config/apiserver/options.ts';
+import type { Release } from '../../../apiserver/scheme/releases.ts';
+import { apiServerSettings, storePrefix } from '../../../config/apiserver/options.ts';
 import { archiveSettings, backupSettings } from '../../../config/backup-options.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { RETENTION_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { FileReader } from '../../../io/interfaces.ts';
 import type { Host } from '../../host/host.ts';
+import { readRecordedRelease, type StoreReader } from '../../store-defaults.ts';
 import { defaultShared } from '../state/derived-settings.ts';
 import { type MasterMachine, type MasterRecord, pathsOf } from '../state/directory.ts';
-import { RELEASE_FLAG, requireRelease, withoutRelease } from '../state/settings/release.ts';
+import { RELEASE_FLAG, requireRelease, withoutRelease, withRelease } from '../state/settings/release.ts';
 import { withoutRetired } from '../state/settings/retired.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { CLUSTER_NAMES, effectiveValues, inheritedValues } from '../state/settings/topics.ts';
@@ -75,6 +77,12 @@ export const initialSettings = (shared: MasterRecord['shared']): ClusterSettings
   keys: NO_KEYS,
 });
 
+/** Returns the values with the release that a restored store records, if it does. Errors: those of `under`. */
+export async function withRecordedRelease(values: Values, under: StoreReader): Promise<Values> {
+  const release = await readRecordedRelease(under, storePrefix(textIn(values, 'etcd-prefix') || '/registry'));
+  return release === undefined ? values : withRelease(values, release as Release);
+}
+
 /** Returns the values that `master.json` records. */
 export const sharedOf = (values: Values): MasterRecord['shared'] =>
   Object.fromEntries(Object.keys(defaultShared()).map((name) => [name, textIn(values, name)]));
@@ -133,15 +141,15 @@ export async function trySettings<T>(
 
 /** Checks that --secrets-encryption can take effect. Errors: UsageError. */
 export function checkEncryption(values: Values): void {
-  if (values[SECRETS_ENCRYPTION] !== 'true') return;
+  const conflict = values[SECRETS_ENCRYPTION] === 'true' ? findEncryptionConflict(values) : undefined;
+  if (conflict !== undefined) throw new UsageError(conflict, { conflict: SECRETS_ENCRYPTION });
+}
+
+/** Returns why --secrets-encryption could not take effect with these values, if there is a reason. */
+export function findEncryptionConflict(values: Values): string | undefined {
   if (PROVIDER_CONFIG in values)
-    throw new UsageError(
-      `--${SECRETS_ENCRYPTION} and --${PROVIDER_CONFIG} exclude each other, in one master and in a cluster`,
-      { conflict: SECRETS_ENCRYPTION },
-    );
+    return `--${SECRETS_ENCRYPTION} and --${PROVIDER_CONFIG} exclude each other, in one master and in a cluster`;
   if (/(?:^|,)\/secrets#/.test(textIn(values, 'etcd-servers-overrides')))
-    throw new UsageError(
-      `--${SECRETS_ENCRYPTION} needs the Secrets in the masters' store; see --etcd-servers-overrides`,
-      { conflict: SECRETS_ENCRYPTION },
-    );
+    return `--${SECRETS_ENCRYPTION} needs the Secrets in the masters' store; see --etcd-servers-overrides`;
+  return undefined;
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { UNRECORDED_RELEASE } from '../../../apiserver/scheme/releases.ts';
 import { type SettingName, Settings } from '../../../config/settings.ts';
 import { readState } from '../state/cluster.ts';
 import { type MasterMachine, requireRecord } from '../state/directory.ts';
@@ -74,5 +75,6 @@ export async function listSettings(machine: MasterMachine): Promise<Listing> {
 
 function formatValue(name: SettingName, value: Value | undefined): string {
   if (typeof value === 'object') return value.map((file) => `file ${digestOfFile(file)}`).join(', ');
+  if (name === RELEASE_FLAG) return value ?? UNRECORDED_RELEASE;
   return value ?? Settings.of('master').textOf(name);
 }

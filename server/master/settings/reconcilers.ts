@@ -28,11 +28,11 @@ interface Dependencies {
 /** Returns the settings with which the API server starts. Errors: UsageError if the master's own would do harm; StoreError. */
 export function chooseSettings(
   { machine, record, settings }: Master,
-  { local: { copy, overrides }, member: { kv } }: Dependencies,
+  { local: { copy, overrides, namedRelease }, member: { kv } }: Dependencies,
 ): Promise<StartSettings> {
   const starting = { kv, machine, sealKey: readSealKey(machine), copy, overrides };
   return record.state === 'founding'
-    ? bootstrapSettings(starting, { givesUp: settings.get('give-up-lost-keys') })
+    ? bootstrapSettings(starting, { givesUp: settings.get('give-up-lost-keys'), namedRelease })
     : fetchSettings(starting);
 }
 
@@ -64,7 +64,7 @@ export async function startSettings(master: Master, start: StartSettings, depend
 export function settingsReconcilers(
   master: RunningMaster,
   start: StartSettings,
-  dependencies: Dependencies,
+  dependencies: Dependencies & { readonly workers: number },
 ): readonly Reconciler[] {
   const { machine, server } = master;
   const { local, member } = dependencies;
@@ -91,7 +91,7 @@ export function settingsReconcilers(
     return reconciler.isAtRest(state) || AGAIN;
   };
   // Workers reload a file at different times, as masters do.
-  const isAlone = (): boolean => state?.masters.length === 1 && master.settings.get('apiserver-workers') === '1';
+  const isAlone = (): boolean => state?.masters.length === 1 && dependencies.workers === 1;
   const reload = (): Promise<void> => local.reloadFiles(reconciler.running, { isAlone: isAlone() });
   const own = () => [server.isProven, server.digest, local.overrides];
   return [

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Release } from '../../../apiserver/scheme/releases.ts';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
@@ -23,6 +24,7 @@ import {
   pick,
   withoutApplied,
 } from '../state/settings/values.ts';
+import { withRecordedRelease } from './convert.ts';
 import { findKeyObstacle, giveUpAtRestore } from './encryption/restored.ts';
 import { findOmitted, nameObjects, surveyObjects, valuesIn } from './encryption/survey.ts';
 import { findHarm, type Harm } from './harm.ts';
@@ -133,13 +135,14 @@ export const describeHarm = ({ name, effect }: Harm): string =>
  */
 export async function bootstrapSettings(
   { kv, machine, sealKey, copy, overrides }: StartingMaster,
-  { givesUp = false }: { readonly givesUp?: boolean } = {},
+  { givesUp = false, namedRelease }: { readonly givesUp?: boolean; readonly namedRelease?: Release | undefined } = {},
 ): Promise<StartSettings> {
   const state = await readState(kv);
   const stored = openRecord(state.record, sealKey)?.current;
   const base = stored !== undefined && stored.version >= copy.version ? stored : withoutApplied(copy);
   const own = pick(overrides.values, guardsData);
   let values = applyChanges(withoutDetached(base.values), own);
+  if (base.version === 0 && namedRelease === undefined) values = await withRecordedRelease(values, valuesIn([kv]));
   const settings = { ...base, values };
   // If no key opened the restored record, its replacement no longer says that the objects are encrypted.
   if (givesUp) values = await giveUpAtRestore(settings, { kv, machine, flags: own });

@@ -32,6 +32,8 @@ export async function completeStart(
   // A restored store has the URL that was given to the restore command.
   if (record.state === 'founding' || record.move !== undefined)
     await adoptPeerUrl({ cluster: kv, clock: machine.clock }, record.peerUrl);
+  if (record.state === 'founding' && settings.get('secrets-encryption'))
+    paragraphs.push(`Secrets are encrypted. Keep a copy of ${machine.pki}: a snapshot does not contain their key.`);
   if (record.adoption?.stage === 'following')
     paragraphs.push(
       'etcd is still the store. When all masters run Keelson, run on one of them:',

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
-import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { UNRECORDED_RELEASE } from '../../../apiserver/scheme/releases.ts';
 import { pemBlocks } from '../../../base/pem.ts';
-import { type ApiServerSettings, apiServerSettings } from '../../../config/apiserver/options.ts';
+import { apiServerSettings, readInAnyRelease } from '../../../config/apiserver/options.ts';
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
@@ -13,7 +13,7 @@ import { type JoinInput, readJoinInput } from '../membership/input.ts';
 import type { PresharedToken } from '../membership/preshared-token.ts';
 import { JOINING_PROGRAM } from '../membership/protocol.ts';
 import { meetMasters } from '../membership/rendezvous.ts';
-import { captureOverrides, checkEncryption } from '../settings/convert.ts';
+import { captureOverrides, checkEncryption, findEncryptionConflict } from '../settings/convert.ts';
 import { describeHarm, findOwnHarm } from '../settings/start-check.ts';
 import { createAdoptionError, isOnEtcd } from '../state/adoption.ts';
 import {
@@ -30,7 +30,7 @@ import { familyMismatch, familyOf, fittingRanges, secondaryAddress } from '../st
 import { type Authorities, createAuthorities, hasAuthorities, readAuthorities } from '../state/keys/authorities.ts';
 import { readCopy } from '../state/settings/copy.ts';
 import { RELEASE_FLAG, releaseValues } from '../state/settings/release.ts';
-import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
+import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { applyChanges, type ClusterSettings } from '../state/settings/values.ts';
 import { caHashOf, type JoinToken } from '../state/token.ts';
 import { assertNotPartial, assertNotRestoring } from './file-check.ts';
@@ -128,7 +128,12 @@ async function planFounding(command: MasterCommand, address: string): Promise<Ma
   // Restored Services have their addresses already.
   const isNew = !settings.has('restore') && !settings.has('adopt') && !hasStore(machine);
   const fitting = isNew ? foundingDefaults(settings, address) : {};
-  const base = await newRecord(command, address, { ...fitting, ...recordedShared(command) });
+  // The record of a restored store replaces this release, once the store can be read.
+  const release = isNew ? settings.get(RELEASE_FLAG) : (settings.given(RELEASE_FLAG) ?? UNRECORDED_RELEASE);
+  const base = await newRecord(command, address, {
+    ...fitting,
+    ...(restoredShared(command) ?? releaseValues(release)),
+  });
   if (isNew) assertFamilyFits(settings, base);
   return {
     record: { ...base, state: 'founding' },
@@ -142,17 +147,24 @@ function foundingDefaults(settings: Settings, address: string): MasterRecord['sh
   const getsAddons = !settings.has('addons') && settings.get('cluster-cidr').length > 0;
   // A conflict with another setting or with the release must fail before anything is written.
   apiServerSettings(getsAddons ? settings.with({ addons: DEFAULT_ADDONS }) : settings);
-  return getsAddons ? { ...ranges, addons: DEFAULT_ADDONS.join() } : ranges;
+  const encrypts =
+    !settings.has(SECRETS_ENCRYPTION) &&
+    findEncryptionConflict(applyChanges({}, captureOverrides(settings).values)) === undefined;
+  return {
+    ...ranges,
+    ...(getsAddons && { addons: DEFAULT_ADDONS.join() }),
+    ...(encrypts && { [SECRETS_ENCRYPTION]: 'true' }),
+  };
 }
 
-/** Returns the shared flags of the cluster that the directory was restored from, or else the release. Errors: UsageError. */
-function recordedShared({ machine, settings }: MasterCommand): MasterRecord['shared'] {
+/** Returns the shared flags of the cluster that the directory was restored from, if any. Errors: UsageError. */
+function restoredShared({ machine, settings }: MasterCommand): MasterRecord['shared'] | undefined {
   const copy = readCopy(machine);
   if (copy?.encrypts === true && copy.settings === undefined && !settings.has(PROVIDER_CONFIG))
     throw new UsageError(
       `the restored cluster encrypts its objects: add its --${PROVIDER_CONFIG}, which is not archived`,
     );
-  return copy?.shared ?? releaseValues(settings.get(RELEASE_FLAG));
+  return copy?.shared;
 }
 
 async function planJoining(
@@ -198,7 +210,7 @@ async function newRecord(
   const addresses = addressesOf(command.settings, address);
   const [name = ''] = namesOf(command.settings, addresses);
   const shared = { ...defaultShared(), ...restored, ...givenShared(command.settings) };
-  const record = { formatVersion: 1, name, ...addresses, others: [], shared } as const;
+  const record = { formatVersion: 1, name, ...addresses, others: [], shared, sizesWorkers: true } as const;
   await checkPorts(command, record);
   return record;
 }
@@ -266,21 +278,6 @@ async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'st
   // The kube-apiserver keeps its port until its successor is ready.
   const isAdopting = record.kubeadm === undefined ? command.settings.has('adopt') : isOnEtcd(record.adoption);
   await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings, command.machine);
-}
-
-/**
- * Reads the API server's settings before the cluster's release is known, which decides on the valid gates.
- * Errors: UsageError if they are valid in no release.
- */
-function readInAnyRelease(settings: Settings): ApiServerSettings {
-  for (const release of [settings.get(RELEASE_FLAG), ...RELEASES]) {
-    try {
-      return apiServerSettings(settings.with({ [RELEASE_FLAG]: release }));
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-    }
-  }
-  return apiServerSettings(settings);
 }
 
 function assertSameCluster(machine: MasterMachine, token: JoinToken | undefined): void {

@@ -47,6 +47,8 @@ export interface MasterRecord {
   readonly move?: { readonly fromApiUrl: string; readonly hosts: readonly string[] } | undefined;
   /** The flags that must be equal on all masters. */
   readonly shared: Readonly<Record<string, string>>;
+  /** Set if --apiserver-workers defaults to `auto`. An older master keeps one process, for which its memory was sized. */
+  readonly sizesWorkers?: true;
   /** The last step that it has taken in an adopted cluster. */
   readonly adoption?: Step | undefined;
   readonly kubeadm?: KubeadmRecord;

@@ -1,6 +1,6 @@
 import { PEOPLE_ROLES } from '../../../apiserver/authz/policy/people.ts';
 import { availableLines, ruleOf } from '../../../apiserver/authz/policy/rule.ts';
-import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 
 /** Users of the token file; each one's token is its name. */
 export const TOKEN_USERS: Readonly<Record<string, string>> = {
@@ -97,7 +97,7 @@ function grant(subject: { kind: string; name: string; namespace?: string }, line
 
 /** A lone kube-apiserver does not fill aggregated roles, so each user gets a role with the aggregated rules. */
 const aggregated = (...names: readonly string[]): readonly string[] =>
-  names.flatMap((name) => availableLines(PEOPLE_ROLES[`system:aggregate-to-${name}`] ?? [], DEFAULT_FEATURES));
+  names.flatMap((name) => availableLines(PEOPLE_ROLES[`system:aggregate-to-${name}`] ?? [], BASELINE_FEATURES));
 
 /** The objects that an administrator creates before those of `STORED`. */
 export const SETUP: readonly Creation[] = [

@@ -1,13 +1,13 @@
 import { type AdmissionServices, DEFAULT_ADMISSION_SETTINGS } from '../../../apiserver/admission/services.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
-import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { machineClock } from '../../../server/process/machine.ts';
 import { fakeCluster } from '../controllers/fake-registry.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 
 /** Returns the services of an empty cluster that allows everything, with the test's overrides. */
 export const fakeServices = (own: Partial<AdmissionServices>): AdmissionServices => ({
-  features: DEFAULT_FEATURES,
+  features: BASELINE_FEATURES,
   objects: { find: async () => undefined, list: async () => [] },
   namespaces: {
     cached: () => undefined,

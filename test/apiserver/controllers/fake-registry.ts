@@ -15,7 +15,7 @@ import type { DeleteOptions, Registry, WriteOptions } from '../../../apiserver/r
 import type { StoreRegistry } from '../../../apiserver/registry/store-registry.ts';
 import type { Subresource } from '../../../apiserver/registry/subresource.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
-import { DEFAULT_FEATURES, type Features } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES, type Features } from '../../../apiserver/scheme/features.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { encodeServed } from '../../../apiserver/store/served-bytes.ts';
 import type { Random } from '../../../base/random.ts';
@@ -260,7 +260,7 @@ export function fakeCluster(): {
     errors,
     clock,
     random,
-    features: DEFAULT_FEATURES,
+    features: BASELINE_FEATURES,
     onError: (what, error) => errors.push(`${what}: ${String(error)}`),
     definition: (group, plural) => {
       const found = catalog.lookup(group, 'v1', plural);

@@ -6,7 +6,7 @@ import { CachePool } from '../../../apiserver/registry/cache-pool.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import { StoreRegistry } from '../../../apiserver/registry/store-registry.ts';
-import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import { nodeRandom as random } from '../../../io/node/random.ts';
 import { machineClock as clock } from '../../../server/process/machine.ts';
@@ -42,7 +42,7 @@ export function testCluster(kv: MemoryKv = new MemoryKv()): TestCluster {
     random,
     errors,
     onError,
-    features: DEFAULT_FEATURES,
+    features: BASELINE_FEATURES,
     definition(resource) {
       const [plural = '', ...group] = resource.split('.');
       const found = catalog.lookup(group.join('.'), 'v1', plural);

@@ -65,7 +65,8 @@ export class MemoryKv implements KvClient {
     const holds = compare.every((c) => {
       if (c.targetUnion?.case === 'version') return (this.#live.get(c.key)?.version ?? 0) === c.targetUnion.version;
       const wanted = c.targetUnion?.case === 'modRevision' ? c.targetUnion.modRevision : 0;
-      return (this.#live.get(c.key)?.modRevision ?? 0) === wanted;
+      const keys = c.rangeEnd ? [...this.#live.keys()].filter((key) => inRange(key, c.key, c.rangeEnd)) : [];
+      return (keys.length > 0 ? keys : [c.key]).every((key) => (this.#live.get(key)?.modRevision ?? 0) === wanted);
     });
     const responses: ResponseOp[] = [];
     for (const { request } of holds ? success : failure) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
-import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
 import { until } from '../../kit/wait.ts';
 import { type Answer, startWholeServer, type WholeServer } from './server.ts';
@@ -15,7 +15,7 @@ export class Workloads {
     this.#server = server;
   }
 
-  static async start(nodes = 3, features = DEFAULT_FEATURES): Promise<Workloads> {
+  static async start(nodes = 3, features = BASELINE_FEATURES): Promise<Workloads> {
     const controllers = [...API_CONTROLLERS, ...WORKLOAD_CONTROLLERS];
     const cluster = new Workloads(await startWholeServer({ controllers, simulatedNodes: nodes, tuning: { features } }));
     await cluster.until('/api/v1/nodes', (list) => list?.items.length === nodes, 'all nodes exist');

@@ -3,7 +3,8 @@ import type { Cluster } from '../../../embed/keelson.d.ts';
 import { ask } from '../../embed/ask.ts';
 
 /** Matches the objects that every fork rewrites for its own CA, address and release: see docs/testing/fork.md. */
-const OWN = /^(?:ConfigMap\/kube-system\/extension-apiserver-authentication|Endpoint(?:s|Slice)\/default\/kubernetes)$/;
+const OWN =
+  /^(?:ConfigMap\/kube-system\/extension-apiserver-authentication|Endpoint(?:s|Slice)\/default\/kubernetes|ClusterTrustBundle\/.*:kube-apiserver-serving:.*)$/;
 
 /** Returns the other objects that have changed since the copy, by `KIND/NAMESPACE/NAME`. */
 export async function changesIn({ kubeconfig, fork }: Cluster): Promise<Record<string, DiffReport['objects'][number]>> {

@@ -107,7 +107,12 @@ describe('forged responses and kube-apiserver', { skip: KUBE_APISERVER === undef
   before(async () => {
     folder = await temporaryFolder();
     const tokens = writeTokens(folder.path);
-    cluster = await startCluster({ faults: true, nodes: 0, flags: { controllers: '', 'token-auth-file': tokens } });
+    cluster = await startCluster({
+      emulatedVersion: '1.36',
+      faults: true,
+      nodes: 0,
+      flags: { controllers: '', 'token-auth-file': tokens },
+    });
     kube = await startKubeApiserver(join(folder.path, 'kube'), await cluster.faults.etcdEndpointsOf('kube'), [
       ...['--etcd-prefix=/kube', '--etcd-compaction-interval=0', '--watch-cache-sizes=secrets#0'],
     ]);

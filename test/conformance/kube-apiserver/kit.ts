@@ -73,7 +73,9 @@ export async function startKeelsonApiserver(
   await mkdir(folder, { recursive: true });
   const [port = 0] = await freePorts(1);
   writeTokens(folder);
-  const process = start(KEELSON, ['apiserver', ...servingFlags({ folder, port, storeUrls }), ...flags]);
+  // The tests list the differences between the real server's release and this one.
+  const own = ['--emulated-version=1.36', ...flags];
+  const process = start(KEELSON, ['apiserver', ...servingFlags({ folder, port, storeUrls }), ...own]);
   try {
     await untilApiServerIsReady(`https://127.0.0.1:${port}`, process);
   } catch (error) {

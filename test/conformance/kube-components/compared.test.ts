@@ -30,6 +30,7 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
     folder = await temporaryFolder();
     for (const side of ['own', 'real'] as const) {
       const cluster = await Cluster.start(join(folder.path, side), [
+        '--emulated-version=1.36',
         '--members',
         '1',
         '--nodes',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { jobController } from '../../../workloads/controllers/batch/job.ts';
 import { JobBackoff } from '../../../workloads/controllers/batch/job-backoff.ts';
@@ -138,7 +138,7 @@ test('a new suspended Job gets its status after a pause, and keeps what another 
     const [draft, none] = [{ status }, () => []];
     const update = async (_: unknown, __: unknown, change: Body) => change(draft);
     const reads = { get: () => job, controlledBy: none, orphans: none, clock: { wallMs: () => ms } };
-    const tools: Body = { ...reads, update, again: none, event: none, features: DEFAULT_FEATURES };
+    const tools: Body = { ...reads, update, again: none, event: none, features: BASELINE_FEATURES };
     await jobController().reconcile({ namespace: '', name: '' }, tools);
     return draft.status.conditions?.[0].type;
   };

@@ -5,7 +5,7 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import type { Service } from '../../../apiserver/api/core/service.ts';
 import type { Informers } from '../../../apiserver/controller-api/informer.ts';
-import { DEFAULT_FEATURES, featuresOf } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES, featuresOf } from '../../../apiserver/scheme/features.ts';
 import { ClusterView } from '../../../workloads/scheduler/cluster-view.ts';
 import { filterNodes, type PodRequirements, requirementsOf } from '../../../workloads/scheduler/filters.ts';
 import { leastEviction } from '../../../workloads/scheduler/preemption.ts';
@@ -62,7 +62,7 @@ const volumes = { bound: [], delayed: [], exclusive: [] };
 function choose(
   incoming: Pod,
   on: Layout | ClusterView,
-  { features = DEFAULT_FEATURES, devices = undefined as PodRequirements['devices'] } = {},
+  { features = BASELINE_FEATURES, devices = undefined as PodRequirements['devices'] } = {},
 ): string {
   const view = on instanceof ClusterView ? on : viewOf(on);
   const requirements = requirementsOf(view, incoming, { labelsOf, volumes, devices });
@@ -96,7 +96,7 @@ test('each release scores as its kube-scheduler does', () => {
   const slices = [slice('a', [{}], { nodeName: 'a' }), slice('b', [{}, {}], { nodeName: 'b' })];
   const cluster = clusterOf({ slices, claims: [claim('c', [[{ count: 2 }, { count: 1 }]])] });
   const claiming = pod('', { resourceClaims: [{ name: 'c', resourceClaimName: 'c' }] });
-  const devices = attempt(cluster, DEFAULT_FEATURES, inventoryOf(cluster));
+  const devices = attempt(cluster, BASELINE_FEATURES, inventoryOf(cluster));
   const using = (cpu: number, memory: number): Pod => pod('', asking({ cpu: `${cpu}`, memory: `${memory}Gi` }));
   for (const [why, incoming, on, expected] of [
     ['the first alternative', claiming, { a: [], b: [pod('')] }, 'a b b'],
@@ -150,7 +150,7 @@ test('preemption takes the Pods that started last, as their kubelets report afte
   assert.equal(
     leastEviction(view, requirements, {
       ...filterNodes(view, requirements),
-      budgets: { all: [], features: DEFAULT_FEATURES },
+      budgets: { all: [], features: BASELINE_FEATURES },
     })?.nodeInfo.name,
     'b',
   );

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { amountsOfContainers } from '../../../apiserver/api/core/pod-spec/resources.ts';
-import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { ClusterView } from '../../../workloads/scheduler/cluster-view.ts';
 import { claimedDevices } from '../../../workloads/scheduler/devices/claims.ts';
 import { Effort, isTooDemanding } from '../../../workloads/scheduler/effort.ts';
@@ -79,7 +79,7 @@ test('the search for devices ends at its deadline', () => {
   const claim = { metadata: {}, status: {}, spec: { devices: { requests: [{ name: 'r', exactly: { selectors } }] } } };
   const inventory = inventoryOf({ slices: [slice('p', [{}])], allocated: [] });
   const tools = {
-    features: DEFAULT_FEATURES,
+    features: BASELINE_FEATURES,
     clock: { nowMs: () => (nowMs += 100) },
     get: () => claim,
     list: () => [],

@@ -2,7 +2,7 @@
 
 import { callerResource } from '../../../../apiserver/accounts/parties.ts';
 import { KINDS } from '../../../../apiserver/api/kinds.ts';
-import { DEFAULT_FEATURES } from '../../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../../apiserver/scheme/lists.ts';
 import { minorOf, RELEASES, type Release } from '../../../../apiserver/scheme/releases.ts';
 import { messageOf } from '../../../../base/error-message.ts';
@@ -122,8 +122,8 @@ export async function objectsOf(
   if (before === undefined || after === undefined) return undefined;
   const others = before.overrides.stores.map(({ endpoints, kinds }) => ({ kinds, kv: io.connect(endpoints) }));
   return {
-    from: before.tuning.features ?? DEFAULT_FEATURES,
-    to: after.tuning.features ?? DEFAULT_FEATURES,
+    from: before.tuning.features ?? BASELINE_FEATURES,
+    to: after.tuning.features ?? BASELINE_FEATURES,
     prefix: before.storePrefix,
     transformerOf: transformersOf(cluster, kmsOn(io.machine)),
     storeOf: (kind) => others.find(({ kinds }) => kinds.includes(kind))?.kv ?? io.kv,

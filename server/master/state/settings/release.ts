@@ -1,5 +1,5 @@
 /** The Kubernetes release among the cluster's values. Only founding and `keelson upgrade` set it. */
-import { DEFAULT_RELEASE, minorOf, RELEASES, type Release } from '../../../../apiserver/scheme/releases.ts';
+import { minorOf, RELEASES, type Release, UNRECORDED_RELEASE } from '../../../../apiserver/scheme/releases.ts';
 import { UsageError } from '../../../../config/usage-error.ts';
 import { applyChanges, textIn, type Values } from './values.ts';
 
@@ -7,14 +7,14 @@ import { applyChanges, textIn, type Values } from './values.ts';
 export const RELEASE_FLAG = 'emulated-version';
 
 /**
- * The key of the Kubernetes release in the settings' values, which omit the default release. It differs from the flag's
+ * The key of the Kubernetes release in the settings' values, which omit `UNRECORDED_RELEASE`. It differs from the flag's
  * name on purpose. A master of Keelson 0.3.0 serves only the default release: an unknown key stops its start, whereas
  * under the flag's name, its own flag would override the cluster's value.
  */
 export const RELEASE_KEY = 'kubernetes-release';
 
 /** Returns the release of the values. A later Keelson may have written one that this one does not know. */
-export const releaseIn = (values: Values): Release => (textIn(values, RELEASE_KEY) || DEFAULT_RELEASE) as Release;
+export const releaseIn = (values: Values): Release => (textIn(values, RELEASE_KEY) || UNRECORDED_RELEASE) as Release;
 
 /** Returns the release of the values. Errors: UsageError if this Keelson cannot serve it. */
 export function requireRelease(values: Values): Release {
@@ -27,7 +27,7 @@ export function requireRelease(values: Values): Release {
 
 /** Returns the values that record a release. */
 export const releaseValues = (release: Release): Readonly<Record<string, string>> =>
-  release === DEFAULT_RELEASE ? {} : { [RELEASE_KEY]: release };
+  release === UNRECORDED_RELEASE ? {} : { [RELEASE_KEY]: release };
 
 export const withoutRelease = (values: Values): Values => applyChanges(values, { [RELEASE_KEY]: null });
 
@@ -47,7 +47,7 @@ export interface ReleaseState {
 
 /** Returns the release of a record. Keelson 0.3.0 writes records without one. */
 export const releaseStateOf = (record: { readonly release?: ReleaseState } | undefined): ReleaseState =>
-  record?.release ?? { current: DEFAULT_RELEASE };
+  record?.release ?? { current: UNRECORDED_RELEASE };
 
 /** Returns the release that serves all objects of a store, even if it was saved in the middle of a change. */
 export const releaseOfData = ({ current, next = current }: ReleaseState): Release =>

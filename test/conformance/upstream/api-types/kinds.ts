@@ -4,7 +4,7 @@ import { OLD_VERSIONS } from '../../../../apiserver/api/old-versions.ts';
 import { olderVersionsOf } from '../../../../apiserver/api/stored-versions/older-versions.ts';
 import type { ResourceDefinition } from '../../../../apiserver/registry/definition.ts';
 import { apiVersionOf, type WantedKind } from '../../../../apiserver/scheme/decode.ts';
-import { DEFAULT_FEATURES } from '../../../../apiserver/scheme/features.ts';
+import { BASELINE_FEATURES } from '../../../../apiserver/scheme/features.ts';
 import { deleteOptions, status } from '../../../../apiserver/scheme/meta-v1.ts';
 import { echoServices } from '../../../apiserver/services.ts';
 
@@ -12,7 +12,7 @@ const KINDS = builtInResources(echoServices);
 const bodies: readonly Omit<WantedKind, 'builtIn'>[] = [
   ...KINDS,
   ...OLD_VERSIONS,
-  ...betaVersions(KINDS, DEFAULT_FEATURES),
+  ...betaVersions(KINDS, BASELINE_FEATURES),
   ...KINDS.flatMap(({ subresources }) => subresources).flatMap((part) =>
     part.type !== 'connect' && part.kind?.schema ? { ...part.kind, schema: part.kind.schema } : [],
   ),
