@@ -6,7 +6,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { LIBFAKETIME, prepareClock } from '../../../chaos/cluster/degraded/wrong-clock.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { output, run } from '../../kit/process.ts';
-import { VERSIONS } from '../../kit/releases.ts';
+import type { Release } from '../../kit/releases.ts';
 import { releaseProgram } from '../old-version.ts';
 import { type Expected, HOME } from './master.ts';
 
@@ -24,18 +24,15 @@ const BOOT = `
   cd ${HOME}
   "$@"; exit`;
 
-/** Runs the master of a release, saves its files, and returns the fixture's path. */
-export async function writeFixture(version: string): Promise<string> {
-  const release = VERSIONS.find((each) => each === version);
-  assert.ok(release, `"${version}" is not in test/kit/releases.ts`);
+/** Runs the master of a release, saves its files unless it has a fixture, and returns the fixture's path. */
+export async function writeFixture(release: Release): Promise<string> {
   const path = join(FIXTURES, `${release}.tar.br`);
-  assert.ok(!existsSync(path), `${path} exists already`);
+  if (existsSync(path)) return path;
   const folder = await temporaryFolder();
   try {
     const tar = join(folder.path, 'fixture.tar');
-    await runIsolated('write.js', [await releaseProgram(release), tar]);
-    const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
-    await writeFile(path, brotliCompressSync(await readFile(tar), { params }));
+    await runIsolated(join(import.meta.dirname, 'write.js'), [await releaseProgram(release), tar]);
+    await writeFile(path, compress(await readFile(tar)));
     return path;
   } finally {
     await folder.remove();
@@ -55,17 +52,21 @@ export async function openFixture(version: string): Promise<void> {
     const clock = join(folder.path, 'clock');
     const env = await prepareClock(clock);
     await writeFile(clock, `${offsetSeconds < 0 ? '' : '+'}${offsetSeconds}\n`);
-    await runIsolated('open.js', [tar, String(dateMs)], env);
+    await runIsolated(join(import.meta.dirname, 'open.js'), [tar, String(dateMs)], env);
   } finally {
     await folder.remove();
   }
 }
 
-/** Runs a script of this folder with its own network, processes, host name and /run. */
-async function runIsolated(script: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<void> {
+/** Returns a tar file as a fixture stores it. */
+export const compress = (tar: Buffer): Buffer =>
+  brotliCompressSync(tar, { params: { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 } });
+
+/** Runs a script with its own network, processes, host name and /run. */
+export async function runIsolated(script: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<void> {
   const unshare = ['unshare', '--net', '--uts', '--mount', '--pid', '--mount-proc', '--kill-child'];
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-  const command = ['env', ...variables, process.execPath, join(import.meta.dirname, script), ...args];
+  const command = ['env', ...variables, process.execPath, script, ...args];
   const line = ['--pdeathsig=KILL', ...unshare, 'bash', '-ec', BOOT, 'init', ...command];
   await output(run('setpriv', line, { timeoutMs: 900_000 }));
 }

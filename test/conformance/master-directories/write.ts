@@ -1,10 +1,10 @@
 // Fills the directory of a release's master, and packs it. Arguments: the release's program, and the tar file.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { WAIT } from '../../kit/masters.ts';
-import { output, run } from '../../kit/process.ts';
+import { output, run, start } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
 import {
   BACKUP,
@@ -65,8 +65,8 @@ const objects = await createObjects();
 const alice = await issueCertificate('alice');
 const settings = { 'enable-admission-plugins': 'AlwaysPullImages' };
 for (const [name, value] of Object.entries(settings)) await keelson('config', 'set', `${name}=${value}`);
-await stopMaster(master);
-await keelson('cluster', 'recover', '--pause-controllers');
+await loseSecondMaster();
+await keelson('cluster', 'recover', '--force', '--pause-controllers');
 master = await startMaster(program, flags);
 await eventually('the next generation', readGeneration, WAIT);
 const revoked = [await issueCertificate('bob')];
@@ -90,6 +90,21 @@ await stopMaster(master);
 writeFileSync('expected.json', JSON.stringify(expected));
 // RocksDB's LOG describes the machine.
 await output(run('tar', ['-cf', tar, '--sparse', '--sort=name', '--exclude=LOG', '--exclude=LOG.old.*', '.']));
+
+/** Joins a master, stops the first one, and kills the second. */
+async function loseSecondMaster(): Promise<void> {
+  const second = start(process.execPath, [
+    ...[program, 'server', '--name=m2', '--data-dir=/run/second', '--apiserver-workers=1'],
+    ...['--join=https://127.0.0.1:6443', '--token-file=master/token'],
+    ...['--advertise-address=127.0.0.1', '--secure-port=6444'],
+    ...['--listen-client-urls=https://127.0.0.1:2389', '--listen-peer-urls=https://127.0.0.1:2390'],
+  ]);
+  await second.waitFor(/The master m2 is ready/, WAIT.timeoutMs);
+  const knowsSecond = (): boolean => readFileSync('master/master.json', 'utf8').includes(':2389');
+  await eventually('the record of the second master', knowsSecond, WAIT);
+  await stopMaster(master);
+  await second.stop('SIGKILL');
+}
 
 async function createObjects(): Promise<Expected['objects']> {
   const created: Record<string, object> = {};
