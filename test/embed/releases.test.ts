@@ -27,7 +27,7 @@ test('a new cluster serves the default release, and a dataDir keeps its own', { 
   for (const options of [{}, { emulatedVersion: '1.35' }, {}]) {
     const cluster = await startCluster({ dataDir, nodes: 0, ...options });
     try {
-      served.push((await ask(cluster.kubeconfig, 'GET', '/version')).body.minor);
+      served.push((await ask(cluster.kubeconfig, 'GET', '/version')).body['minor']);
     } finally {
       await cluster.stop();
     }
