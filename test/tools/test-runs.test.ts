@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { temporaryFolder } from '../kit/cluster.ts';
@@ -93,4 +93,36 @@ test('the measured costs keep the latest row of each process of CI', async (t) =
   write(['base/a'], 7);
   write(['raft/a'], 8);
   assert.equal(readFileSync(path, 'utf8'), 'process\tseconds\tCPU seconds\nbase\t3\t2\nraft\t8\t4\n');
+});
+
+test('a shared process keeps the tests, hooks and uncaught errors of each file apart', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(folder.remove);
+  const files = {
+    throws: `test('waits', async () => {
+      await pause(1);
+      setImmediate(() => { throw new Error('the cause'); });
+      await new Promise(() => {});
+    });`,
+    late: `describe('a suite', async () => {
+      await pause(1);
+      test('adds a hook', async () => { await pause(1); after(() => { globalThis.isClean = true; }); });
+    });`,
+    last: "test('follows the hook', () => { if (!globalThis.isClean) throw new Error('not clean'); });",
+  };
+  const head =
+    "import { after, describe, test } from 'node:test'; import { setTimeout as pause } from 'node:timers/promises';";
+  mkdirSync(join(folder.path, 'dist/test'), { recursive: true });
+  writeFileSync(join(folder.path, 'package.json'), '{"type": "module"}');
+  for (const [name, code] of Object.entries(files))
+    writeFileSync(join(folder.path, `dist/test/${name}.test.js`), head + code);
+  const args = ['--test-reporter=tap', resolve('tools/test/process.mjs'), 'suites', ...Object.keys(files)];
+  const { code, stdout } = await run(process.execPath, args, { cwd: folder.path });
+  assert.deepEqual(
+    stdout.match(/^(?:not )?ok .*/gm),
+    ['not ok 1 - test/throws.test.ts', 'ok 2 - test/late.test.ts', 'ok 3 - test/last.test.ts'],
+    stdout,
+  );
+  assert.match(stdout, /error: 'the cause'.*# Subtest: test\/late\.test\.ts.* ok 1 - adds a hook/s);
+  assert.equal(code, 1);
 });

@@ -6,7 +6,7 @@ import { isConformance } from './plan.mjs';
 
 /** The files that decide how every test is built or run. */
 const AFFECTS_ALL =
-  /^(?:package(?:-lock)?\.json|tsconfig\.json|tools\/(?:build|bundle|transpile|test|test\/(?:environment|job|process|reporter))\.mjs)$/;
+  /^(?:package(?:-lock)?\.json|tsconfig\.json|tools\/(?:build|bundle|transpile|test|test\/(?:environment|job|process|reporter|tuning))\.mjs)$/;
 /** The files that choose the programs of all conformance tests. */
 const AFFECTS_CONFORMANCE = /^test\/conformance\/(?:clients|machines\/root)\.sh$/;
 const MODULE = /(?<!\.d)\.ts$|\.[cm]js$/;

@@ -9,6 +9,7 @@ import { enterCgroup } from './cgroup.mjs';
 import { needsOwnNetwork } from './dependencies.mjs';
 import { isAcceptance } from './plan.mjs';
 import { PLACEHOLDER } from './reporter.mjs';
+import { HEAP_FLAGS } from './tuning.mjs';
 
 /** @satisfies {Record<import('./plan.mjs').Priority, object>} */
 const LIMITS = {
@@ -40,6 +41,7 @@ export async function runJob({ files, priority }, { name: pattern, release, sign
   const [command = '', ...args] = [
     ...(files.some(needsOwnNetwork) ? ['unshare', '--net'] : []),
     process.execPath,
+    ...(files.length > 1 || priority === 'low' ? HEAP_FLAGS : []),
     `--test-reporter=${new URL('reporter.mjs', import.meta.url)}`,
     ...(pattern === undefined ? [] : [pattern, PLACEHOLDER]).map((each) => `--test-name-pattern=${each}`),
     join(import.meta.dirname, 'process.mjs'),
