@@ -21,8 +21,8 @@ const STAND_INS = {
     [ "$1" != install ] || exit 0
     echo "$*" >> calls; echo '2 skipped for lack of recordings'; [ "$*" != "$FAILING" ]`,
   'test/conformance/clients.sh': 'sleep 100 & echo $! > download; wait',
-  'test/conformance/go/go.sh': '',
-  'tools/check-go-python.sh': 'echo go-python >> calls',
+  // Only the stage's output is a pipe. The run in the background has none.
+  'tools/check-go-python.sh': '[ ! -p /dev/stdout ] || echo go-python >> calls',
 };
 const CALLS = [
   'run check',

@@ -47,7 +47,8 @@ export async function runQueue(jobs, { costs, run, signal }) {
   let idleCores = 0;
   while (waiting.length > 0 && !signal.aborted) {
     const job = nextJob(waiting, [...running.keys()], { cores, maxJobs, idleCores });
-    if (job === undefined) idleCores = await Promise.race([measureIdleCores(), ...running.values()]);
+    const hasMachines = [...running.keys()].some(({ priority }) => priority === 'machines');
+    if (job === undefined) idleCores = await Promise.race([measureIdleCores({ hasMachines }), ...running.values()]);
     else {
       waiting.splice(waiting.indexOf(job), 1);
       running.set(job, start(job));
@@ -81,9 +82,13 @@ export function nextJob(waiting, running, { cores, maxJobs, idleCores }) {
   return running.length === 0 ? waiting[0] : undefined;
 }
 
-/** Resolves with the number of cores that were idle during one sample. */
-async function measureIdleCores() {
-  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+/**
+ * Resolves with the number of cores that were idle during one sample. Beside machines, the time of the simulations counts
+ * as idle. That keeps them for the gaps between the tests with masters, where any other job would delay those.
+ * @param {{ hasMachines: boolean }} options
+ */
+async function measureIdleCores({ hasMachines }) {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle + (hasMachines ? times.nice : 0), 0);
   const [startMs, beforeMs] = [performance.now(), idleMs()];
   await delay(SAMPLE_MS, undefined, { ref: false });
   return (idleMs() - beforeMs) / (performance.now() - startMs);
