@@ -56,10 +56,10 @@ export function containerdDropIn(version: 2 | 3): string {
 `;
 }
 
-/** Without cgroup controllers, runc cannot apply a container's limits. */
+/** Without cgroup controllers, runc cannot apply a container's limits. It ignores unknown fields. */
 const RUNC_WITHOUT_LIMITS = `#!/bin/sh
 for word; do
-  [ "$last" != --bundle ] || { jq 'del(.linux.resources)' "$word/config.json" > "$word/new" && mv "$word/new" "$word/config.json"; }
+  [ "$last" != --bundle ] || sed -i 's/"resources":/"ignored":/' "$word/config.json"
   last=$word
 done
 exec runc "$@"
