@@ -8,8 +8,7 @@ export const RELEASE_FLAG = 'emulated-version';
 
 /**
  * The key of the Kubernetes release in the settings' values, which omit `UNRECORDED_RELEASE`. It differs from the flag's
- * name on purpose. A master of Keelson 0.3.0 serves only the default release: an unknown key stops its start, whereas
- * under the flag's name, its own flag would override the cluster's value.
+ * name, so that no master's own flag overrides it.
  */
 export const RELEASE_KEY = 'kubernetes-release';
 
