@@ -77,7 +77,7 @@ export function releaseRefusalOf({ from, protocolRevision, addresses, lineage }:
   const hasLineage = lineage !== undefined || addresses.length === 0;
   if (protocolRevision > PREVIOUS_REVISION || (protocolRevision === PREVIOUS_REVISION && hasLineage)) return undefined;
   const sender = from === 0n ? 'the peer' : `member ${hex(from)}`;
-  return `${sender} runs a release of Keelson before ${PREVIOUS_RELEASE}, which cannot run beside this one: install ${PREVIOUS_RELEASE} on every member first, and then upgrade`;
+  return `${sender} runs a release of Keelson before ${PREVIOUS_RELEASE}, which cannot run beside this one. Install ${PREVIOUS_RELEASE} first on each member that has no leader, and stop no other until those are ready`;
 }
 
 /** Returns the reason to reject an incoming hello, if any. */

@@ -53,7 +53,8 @@ const networkOf = (connection: Connection) => ({
   connect: async () => connection,
   listen: () => Promise.reject(new Error('the test does not listen')),
 });
-const TOO_OLD = /runs a release of Keelson before 0\.7\.0, .*: install 0\.7\.0 on every member first/;
+const TOO_OLD =
+  /runs a release of Keelson before 0\.7\.0, .*\. Install 0\.7\.0 first on each member that has no leader/;
 const JOINING = { clusterId: 0n, from: 0n, addresses: [] };
 
 const HELLOS: readonly (readonly [string, Partial<PeerHello>, RegExp | undefined])[] = [

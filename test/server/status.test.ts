@@ -279,3 +279,16 @@ test('a leader without its majority is reported as a lost quorum before it steps
   // The leader can read, so only this command cannot reach the others.
   assert.deepEqual(kindsWith({}), ['member-down', 'member-down']);
 });
+
+test('after a skipped release, every remedy names the member that the quorum does not need', () => {
+  const members = HEALTHY.members.map((each) =>
+    each.name === 'm3'
+      ? { ...each, keelsonVersion: '0.8.0', leaderId: null, disconnected: ['1', '2'] }
+      : { ...each, keelsonVersion: '0.6.0', disconnected: ['3'] },
+  );
+  const remedies = new Set(findProblems({ ...HEALTHY, members }, NOW_MS).map(({ remedy }) => remedy));
+  assert.deepEqual(
+    [...remedies],
+    ['a rolling upgrade starts from 0.7.0: install that on m3 first, and stop no other member until all have a leader'],
+  );
+});

@@ -226,12 +226,17 @@ export async function assertNotForeign(
       if (error instanceof DiskError) return undefined;
       throw error;
     });
-  const reject = (dir: string, owner: string): never => {
-    throw new UsageError(`--data-dir: ${dir} holds the data of ${owner}; choose another`);
+  const reject = (dir: string, owner: string, hint = ''): never => {
+    throw new UsageError(`--data-dir: ${dir} holds the data of ${owner}; choose another${hint}`);
   };
   const outer = await classify(root);
   const inner = await classify(store);
-  if (outer?.isUsed) reject(root, 'a member that was started without --init or --join');
+  if (outer?.isUsed)
+    reject(
+      root,
+      'a member that was started without --init or --join',
+      '. To restore a master from a snapshot, add --pki to the restore',
+    );
   if (files.exists(join(root, 'cluster.json'))) reject(root, 'keelson up');
   if (outer?.hasEtcd) reject(root, 'etcd');
   if (inner?.kind === 'etcd' && isJoining) reject(store, 'etcd');

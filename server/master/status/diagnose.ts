@@ -1,5 +1,6 @@
 import { describeEndedNode } from '../../../base/node-life.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { isUnsupported, PREVIOUS_RELEASE } from '../../../base/version.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
 import { diagnoseAddons } from './addons.ts';
@@ -156,13 +157,13 @@ function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<P
   else if (role === 'down')
     yield problemOf('member-down', `${name} is unreachable: ${error}`, remedyForDown(member, cluster));
   else if (leader !== undefined && member.leaderId === null)
-    yield problemOf('member-leaderless', `${name} knows no leader`);
+    yield problemOf('member-leaderless', `${name} knows no leader`, remedyIfSkipped(cluster));
   else if (readError !== undefined && !hasJustLostQuorum(cluster))
     yield problemOf('member-lagging', `${name} cannot serve current data: ${readError}`);
   else if (lag > STATUS_LIMITS.lagEntries)
     yield problemOf('member-lagging', `${name} is ${lag} entries behind the leader`);
   for (const peer of cluster.members.filter(({ id, role }) => role !== 'down' && member.disconnected?.includes(id)))
-    yield problemOf('peer-disconnected', `${name} has no connection to ${nameOf(peer)}`);
+    yield problemOf('peer-disconnected', `${name} has no connection to ${nameOf(peer)}`, remedyIfSkipped(cluster));
   if (member.hasShortage)
     yield problemOf('no-space', `${name} is running out of space`, 'read its log, and free disk space or memory');
   if (member.isDiskSlow) yield problemOf('slow-disk', `the disk of ${name} is too slow for a leader`);
@@ -264,12 +265,27 @@ function* diagnoseApiServers({ apiServers, controllers, missingRoutes = [] }: Ob
     yield problemOf('no-route-to-pods', `${server} has no route to the Pods of service ${service}: ${reason}`);
 }
 
+/**
+ * Returns the remedy if an upgrade has skipped a release, so that members reject each other. The usual remedy would stop
+ * a member that the quorum needs.
+ */
+function remedyIfSkipped({ members }: Observation): string | undefined {
+  const versions = new Set(members.flatMap(({ keelsonVersion }) => keelsonVersion ?? []));
+  const names = members.filter(({ role, leaderId }) => role !== 'down' && leaderId === null).map(nameOf);
+  if (versions.size < 2 || ![...versions].some(isUnsupported) || names.length === 0) return undefined;
+  return `a rolling upgrade starts from ${PREVIOUS_RELEASE}: install that on ${names.join(', ')} first, and stop no other member until all have a leader`;
+}
+
 /** Finds unfinished changes of the version, the CAs and the settings. */
 function* diagnoseChanges(cluster: Observation): Iterable<Problem> {
   const { members, rotationStep, settingsProblems = [] } = cluster;
   const versions = new Set(members.flatMap(({ keelsonVersion }) => keelsonVersion ?? []));
   if (versions.size > 1)
-    yield problemOf('mixed-versions', `the members run the versions ${[...versions].join(' and ')}`);
+    yield problemOf(
+      'mixed-versions',
+      `the members run the versions ${[...versions].join(' and ')}`,
+      remedyIfSkipped(cluster),
+    );
   if (rotationStep !== undefined) yield diagnoseRotation(cluster);
   for (const found of settingsProblems) yield problemOf('settings', found.problem, found);
 }
