@@ -1,7 +1,9 @@
 import { builtInResources } from '../apiserver/api/built-ins.ts';
 import { methodNotAllowed } from '../apiserver/errors.ts';
 import type { ResourceDefinition } from '../apiserver/registry/definition.ts';
+import { featuresOf } from '../apiserver/scheme/features.ts';
 import { isArray, isObject, type Json, textAt } from '../apiserver/scheme/json.ts';
+import { NEWEST_RELEASE } from '../apiserver/scheme/releases.ts';
 import { prefixEnd, utf8Text } from '../base/bytes.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../proto/gen/etcd.ts';
@@ -38,7 +40,7 @@ export const BUILT_IN_ENDPOINTS: readonly Endpoint[] = [
     reviewSelfAccess: neverCalled,
     reviewSelfRules: neverCalled,
     reviewSubjectAccess: neverCalled,
-  }).flatMap(ofDefinition),
+  }).flatMap((kind) => ofDefinition(kind.variantFor?.(featuresOf(NEWEST_RELEASE)) ?? kind)),
 ];
 
 function ofDefinition(definition: ResourceDefinition): readonly Endpoint[] {
