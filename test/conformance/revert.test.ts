@@ -186,6 +186,9 @@ test('a user sees and reverts only what the user may, and Secrets are masked', a
   assert.match(limited.text, /cannot update resource "configmaps".*Reverted 0 of 1 object/s);
   assert.doesNotMatch(JSON.stringify(limited), /closed/);
   await assert.rejects(run(['secret/closed'], { to, namespace: 'team', kubeconfig }), /cannot list/);
+  // Every ServiceAccount may list ClusterTrustBundles.
+  assert.doesNotMatch(JSON.stringify(await run([], { to, allNamespaces: true, kubeconfig })), /closed|open/);
+  await k('delete clusterrolebinding system:cluster-trust-bundle-discovery');
   await assert.rejects(run([], { to, allNamespaces: true, kubeconfig }), /cannot list any resource/);
 
   const values = new RegExp(`first|${btoa('first')}`);
