@@ -37,12 +37,21 @@ export function settledShop(kubectl: Kubectl): Promise<Objects> {
     for (const item of items) {
       const plural = item.kind.toLowerCase().replace(/s?$/, 's');
       if (plural !== 'namespaces' || item.metadata.name === 'shop')
-        objects[`${plural}/${item.metadata.name}`] = comparable(item);
+        objects[`${plural}/${item.metadata.name}`] = comparable(
+          plural === 'persistentvolumeclaims' ? withoutUse(item) : item,
+        );
     }
     return objects;
   };
   const check = async (): Promise<Objects | undefined> => (isSettled(await read()) ? read() : undefined);
   return eventually('the application runs', check, { timeoutMs: 120_000, everyMs: 500 });
+}
+
+/** Drops the condition `Unused`, which changes twice when a claim returns before its Pod, and the record of that write. */
+function withoutUse({ metadata, status, ...claim }: Answer['body']): Answer['body'] {
+  const managedFields = metadata.managedFields.filter((entry: object) => !JSON.stringify(entry).includes('Unused'));
+  const conditions = (status.conditions ?? []).filter(({ type }: { readonly type: string }) => type !== 'Unused');
+  return { ...claim, metadata: { ...metadata, managedFields }, status: { ...status, conditions } };
 }
 
 /** Deletes the namespace, and waits until its volume is gone too. */
