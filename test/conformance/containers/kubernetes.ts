@@ -30,7 +30,8 @@ export class Kubernetes {
   async start(): Promise<void> {
     const { network, folder } = this.#installation;
     [, ...this.#nodes] = await Promise.all([
-      this.master.start(['server', '--init', '--apiserver-workers=1']),
+      // From 1.37 on, a rolling update itself waits for a Pod that is down, so the chart's check would not be tested.
+      this.master.start(['server', '--init', '--apiserver-workers=1', '--emulated-version=1.36']),
       startTrialNode(network, folder),
       startTrialNode(network, folder, { number: 2 }),
     ]);
