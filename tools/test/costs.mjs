@@ -8,7 +8,7 @@ import { isAcceptance, planJobs } from './plan.mjs';
 /** Has the same format, and the latest cost of each process that has passed in this checkout. */
 const MEASURED_PATH = '.cache/costs.tsv';
 const PATH = 'test/costs.tsv';
-/** With a sum of 6,900, `.ci/run` has taken 66 minutes on two cores. A machine without Go's build cache needs more. */
+/** With a sum of 6,100, `.ci/run` has taken an hour on two cores. A machine without Go's build cache needs more. */
 const BUDGET_CPU_SECONDS = 7000;
 
 /** @typedef {import('./plan.mjs').Job} Job */
