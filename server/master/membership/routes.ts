@@ -177,7 +177,7 @@ async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undef
 
 /** Returns the first setting in which the joining master contradicts the cluster. */
 function mismatchOf(host: SettingsCopy & Pick<JoinHost, 'peerUrl'>, joiner: JoinRequest): string | undefined {
-  // Releases 0.4.0 to 0.7.0 send the same request, so only the members can tell those apart.
+  // Releases 0.4.0 to 0.7.0 send the same request, so only the members can distinguish them.
   if (joiner.releases === undefined || isUnsupported(joiner.version ?? '')) return describeUnsupported('this machine');
   for (const [name, value] of Object.entries(host.shared)) {
     const given = joiner.shared[name];
