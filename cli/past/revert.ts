@@ -1,9 +1,10 @@
-import { createInterface } from 'node:readline/promises';
 import { consequenceLines } from '../../apiserver/past/harms.ts';
 import { isWrite, type RevertPlan, type RevertStep } from '../../apiserver/past/reports.ts';
 import { printable, printableProse } from '../../base/printable.ts';
+import { shell } from '../../base/shell-word.ts';
 import { describeUnsupported } from '../../base/version.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { terminalUser } from '../../io/node/terminal.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
 import {
@@ -234,19 +235,15 @@ function commandText(words: readonly string[], options: RevertOptions): string {
     const value = options[name];
     return typeof value === 'string' ? [flag, value] : value ? [flag] : [];
   });
-  const quote = (word: string): string => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-  return ['keelson', 'revert', ...words, ...flags].map(quote).join(' ');
+  return shell`keelson revert ${words} ${flags}`;
 }
 
 /** Returns the dialog of a terminal. `output` gets the diff, which must not precede a report in JSON. */
 export const terminalDialog = (output: NodeJS.WriteStream): Dialog => ({
   show: (text) => void output.write(`${text}\n`),
   async confirm(question) {
-    if (!process.stdin.isTTY) throw new UsageError('there is no terminal to confirm on: add --yes, or --dry-run');
-    const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
-    const closed = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-    const answer = await Promise.race([lines.question(`${question} [y/N] `).catch(() => ''), closed]);
-    lines.close();
-    return /^y(?:es)?$/i.test(answer.trim());
+    const ask = terminalUser();
+    if (ask === undefined) throw new UsageError('there is no terminal to confirm on: add --yes, or --dry-run');
+    return ask(question);
   },
 });
