@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
+import { shell } from '../base/shell-word.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 
 /** The other ends of a process's standard streams. */
@@ -114,7 +115,7 @@ export class ProcessGroup {
 
 /** Starts a shell that kills the group when its input closes, which happens even if this process gets SIGKILL. */
 function guardOf(group: number): ChildProcess {
-  const script = `read line; kill -s KILL -- -${group}`;
+  const script = shell`read line; kill -s KILL -- -${group}`;
   return spawn('/bin/sh', ['-c', script], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on(
     'error',
     () => {},

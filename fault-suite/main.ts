@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { shellWord } from '../base/shell-word.ts';
+import { shell } from '../base/shell-word.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
 import type { Flags } from '../config/values.ts';
 import { positiveMs } from '../fault-search/settings.ts';
@@ -105,8 +105,7 @@ async function openReport(command: readonly string[], flags: SuiteFlags, host: S
   return new Report({
     folder: shorten(flags.get('report-dir')),
     prefix: flags.has('replay') ? 'test-replay' : 'test',
-    replayCommand: (file) =>
-      shellLine(['keelson', 'chaos', 'test', ...host.serverFlags, '--replay', file, '--', ...command]),
+    replayCommand: (file) => shell`keelson chaos test ${host.serverFlags} --replay ${file} -- ${command}`,
     print: (text) => host.printFinding(text),
     // The runner reads its commands from both outputs, and standard output may be JSON.
     annotate: (finding) => root !== undefined && progress(annotation(finding, root)),
@@ -117,7 +116,7 @@ async function conduct(session: Session, command: readonly string[], workOf: Wor
   const problems: Problem[] = [];
   let work = workOf([]);
   try {
-    progress(`collecting the envtest suites of: ${shellLine(command)}`);
+    progress(`collecting the envtest suites of: ${shell`${command}`}`);
     const capture = await captureSuites(session, command);
     problems.push(...capture.problems);
     work = workOf(capture.suites);
@@ -131,5 +130,4 @@ async function conduct(session: Session, command: readonly string[], workOf: Wor
   return { ...evidence, problems: [...evidence.problems, ...problems] };
 }
 
-const shellLine = (words: readonly string[]): string => words.map(shellWord).join(' ');
 const progress = (line: string): void => void process.stderr.write(`${line}\n`);

@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { checkCaches } from './caches.mjs';
+import { checkCommands } from './commands.mjs';
 import { checkLayers, checkRules } from './layers.mjs';
 import { checkMessages } from './messages.mjs';
 import { checkPairs } from './pairs.mjs';
@@ -69,6 +70,7 @@ const results = [
   step('paired declarations', () => report(checkPairs(root))),
   step('caches', () => report(checkCaches(root))),
   step('messages', () => report(checkMessages(root))),
+  step('printed commands', () => report(checkCommands(root))),
   step('costs of the tests', () => report(checkCosts())),
   step('typed reads', () => report(checkTypedReads(root))),
 ];

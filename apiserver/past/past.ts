@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/error-message.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import { namespaces } from '../api/core/namespace.ts';
@@ -187,7 +188,7 @@ export class Past {
     // A revision must name one state. A restore raises the store's revision above those of all earlier timelines.
     if (last.isOfOtherTimeline && last.to > live.from)
       throw badRequest(
-        `${cannot}; it does not end before the store's history begins. Read it with keelson backup drill --timeline ${timeline} --keep`,
+        `${cannot}; it does not end before the store's history begins. Read it with ${shell`keelson backup drill --timeline ${timeline} --keep`}`,
       );
   }
 

@@ -4,6 +4,7 @@ import { ArchiveError } from '../../backup/archive-error.ts';
 import { pointText } from '../../backup/format/names.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
@@ -99,7 +100,10 @@ async function serve(copy: DrillCopy, kubeconfig: string, components: Components
   const server = await serveCopy(copy, { kubeconfig, components, logger });
   return {
     data: { server, kubeconfig },
-    lines: [`Serving that cluster read-only at ${server}. Ctrl-C removes it.`, `  export KUBECONFIG=${kubeconfig}`],
+    lines: [
+      `Serving that cluster read-only at ${server}. Ctrl-C removes it.`,
+      `  ${shell`export KUBECONFIG=${kubeconfig}`}`,
+    ],
   };
 }
 

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { printable } from '../../base/printable.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Given } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
@@ -89,7 +90,9 @@ async function check(
   const canAccept = findings.blockers.some(({ name }) => name !== undefined);
   const lines = [
     ...findings.all.map((finding) => printable(`${finding.severity}: ${describeFinding(finding)}`)),
-    ...(canAccept ? [`To accept findings, give this command and keelson server --${ACCEPT}=${[...names].join()}`] : []),
+    ...(canAccept
+      ? [`To accept findings, give this command and ${shell`keelson server --${ACCEPT}=${[...names].join()}`}`]
+      : []),
     `Compared on both servers: ${[...compared.aspects, `${compared.objects} objects`].join(', ')}.`,
     `Checked ${directory} and ${objects} objects in its ${etcd} etcd: this master ${adoptable ? 'can' : 'cannot'} be adopted.`,
   ];

@@ -1,6 +1,7 @@
 import { chmod } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
+import { shell } from '../../base/shell-word.ts';
 import type { Given } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
@@ -117,7 +118,7 @@ async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
   const lines = [
     `Restored into ${dataDir}: revision ${summary.revision}.`,
     'Start it, and join the other masters with empty directories:',
-    `  keelson server --init --data-dir ${dataDir}`,
+    `  ${shell`keelson server --init --data-dir ${dataDir}`}`,
     'To act on the plan first, add --pause-controllers. If a service will run it, add --exit-when-ready.',
   ];
   return { summary, lines };

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { shell } from '../../base/shell-word.ts';
 import { describeSetting, groupsOf, type NamedSetting, namedRows, usageOf } from '../../config/describe.ts';
 import type { Mode, Setting, Table } from '../../config/setting.ts';
 import type { SettingName } from '../../config/settings.ts';
@@ -37,14 +38,14 @@ const BRIEF: Readonly<Record<'server' | 'up', { readonly own: Table; readonly co
 export function useBriefHelp(command: Command, table: Table, mode: keyof typeof BRIEF): void {
   const { own, common } = BRIEF[mode];
   const page = (...parts: readonly string[]): string =>
-    `${[`Usage: keelson ${command.name()} [options]`, wrap(command.description(), 0), ...parts].join('\n\n')}\n`;
+    `${[`Usage: ${shell`keelson ${command.name().split(' ')}`} [options]`, wrap(command.description(), 0), ...parts].join('\n\n')}\n`;
   const sections = (rows: Table): readonly string[] =>
     groupsOf(rows).map(([title, group]) => listFlags(title, group, mode));
   command.helpInformation = () => {
     const rows = common
       .flatMap((name) => namedRows(table).filter((row) => row.name === name))
       .map((row) => ({ ...row, help: row.summary ?? row.help ?? '' }));
-    const more = `keelson ${command.name()} --help-all lists every flag, including those for authentication and audit.`;
+    const more = `${shell`keelson ${command.name().split(' ')} --help-all`} lists every flag, including those for authentication and audit.`;
     return page(...sections(own), listFlags('Common settings', rows, mode), more);
   };
   command.addOption(new Option('--help-all', 'list every flag')).on('option:help-all', () => {

@@ -6,7 +6,7 @@ import type { Fault } from '../../apiserver/store/unreadable.ts';
 import { checkStore, type Finding, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { programName } from '../../config/program-name.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
@@ -128,5 +128,5 @@ function* adviceFor(findings: readonly Finding[], root: string | undefined): Ite
   if (has('unsupported'))
     yield 'Objects of an unknown version or with invalid fields can be repaired (docs/replacing/existing-data.md).';
   if (has('damaged') || has('missing-key'))
-    yield `To see how to continue without what is damaged or lost, run ${programName(process.env)} secrets give-up --data-dir ${shellWord(root)}`;
+    yield `To see how to continue without what is damaged or lost, run ${programName(process.env)} ${shell`secrets give-up --data-dir ${root}`}`;
 }

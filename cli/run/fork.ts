@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { counted } from '../../base/counted.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Given } from '../../config/flag.ts';
 import { FORK_MARKER } from '../../config/fork-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -71,9 +71,9 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
       ...image.notes,
       'No container runs, and so no operator. CronJobs start no Jobs.',
       '',
-      `  export KUBECONFIG=${shellWord(kubeconfig)}`,
-      `  keelson diff --since ${cluster.fork?.revision}    # the changes from now on`,
-      `  keelson diff --since ${cluster.fork?.copyRevision}    # also what the start has changed in the copy`,
+      `  ${shell`export KUBECONFIG=${kubeconfig}`}`,
+      `  ${shell`keelson diff --since ${cluster.fork?.revision ?? 0}`}    # the changes from now on`,
+      `  ${shell`keelson diff --since ${cluster.fork?.copyRevision ?? 0}`}    # also what the start has changed in the copy`,
       '',
     ];
     printLine(lines.join('\n'));

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { ExitError } from '../../config/usage-error.ts';
 
 /** Set for the `keelson up` that `--detach` has started. */
@@ -8,7 +8,7 @@ export const DETACHED = 'KEELSON_DETACHED';
 const STOP_HINT = 'It runs in the background. To stop it:';
 
 /** Returns the last line of a detached cluster's start, which the command in the foreground waits for. */
-export const detachedLine = (dataDir: string): string => `${STOP_HINT} keelson down --data-dir ${shellWord(dataDir)}\n`;
+export const detachedLine = (dataDir: string): string => `${STOP_HINT} ${shell`keelson down --data-dir ${dataDir}`}\n`;
 
 /**
  * Runs this command again in a session of its own, and shows its output until the cluster is ready. A signal before

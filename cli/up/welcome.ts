@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Endpoints } from './endpoints.ts';
 
 /** Returns the cluster's URLs and suggested commands, which use the same variables as the README. */
@@ -16,8 +16,8 @@ Endpoints:            ${join(dataDir, 'endpoints.json')}
 Logs:                 ${join(dataDir, 'logs')}
 
 Try, in another terminal:
-  export ETCDCTL_ENDPOINTS=${shellWord(endpoints.members.map(({ client }) => client).join(','))}
-  export KUBECONFIG=${shellWord(endpoints.kubeconfig)}
+  ${shell`export ETCDCTL_ENDPOINTS=${endpoints.members.map(({ client }) => client).join(',')}`}
+  ${shell`export KUBECONFIG=${endpoints.kubeconfig}`}
   etcdctl put greeting hello
   kubectl create deployment web --image=nginx --replicas=3
   kubectl get pods

@@ -1,4 +1,4 @@
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { type Entry, type Json, type Path, type Snapshot, titleOf, valueAt } from '../state/entry.ts';
 import { comparedPart } from '../state/ignore.ts';
 import { generatedPrefix } from '../state/normalize.ts';
@@ -32,12 +32,12 @@ export function driftsOf(children: Snapshot): readonly (readonly Drift[])[] {
 
 function driftsOfChild(child: Entry): readonly Drift[] {
   const { kind, group, namespace, name } = child;
-  const target = shellWord(`${kind.toLowerCase()}${group && `.${group}`}/${name}`) + (namespace && ` -n ${namespace}`);
+  const target = [`${kind.toLowerCase()}${group && `.${group}`}/${name}`, ...(namespace ? ['-n', namespace] : [])];
   const find = (objects: Snapshot): Entry | undefined => objects.find(({ key }) => key === child.key);
   const deletion: Drift = {
     verb: 'delete',
     title: `Delete the ${titleOf(child)}`,
-    command: `kubectl delete ${target} --wait=false`,
+    command: shell`kubectl delete ${target} --wait=false`,
     isRepaired: (before, after) => (find(after)?.createRevision ?? 0) > (find(before)?.createRevision ?? Infinity),
   };
   const [path, value] = editOf(child) ?? [];
@@ -46,7 +46,7 @@ function driftsOfChild(child: Entry): readonly Drift[] {
   const edit: Drift = {
     verb: 'edit',
     title: `Edit ${path.join('.')} of the ${titleOf(child)}`,
-    command: `kubectl patch ${target} --type json -p ${shellWord(JSON.stringify([{ op: 'replace', path: pointer, value }]))}`,
+    command: shell`kubectl patch ${target} --type json -p ${JSON.stringify([{ op: 'replace', path: pointer, value }])}`,
     isRepaired: (before, after) => valueAt(find(after)?.body, ...path) === valueAt(find(before)?.body, ...path),
   };
   return [edit, deletion];

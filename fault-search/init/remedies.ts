@@ -1,4 +1,4 @@
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Fixture } from '../fixture.ts';
 import { nameOf, namespaceOf, ofKind, targetsOf } from '../pod/manifests.ts';
 import { type Json, type Path, type Snapshot, textAt, valueAt } from '../state/entry.ts';
@@ -44,10 +44,10 @@ function podCommands(objects: Snapshot): readonly string[] {
   const labels = pods.flatMap(({ body }) => Object.entries(valueAt(body, 'spec', 'nodeSelector') ?? {}));
   const mounting = pods.filter(({ body }) => textAt(body, 'spec', 'nodeName') !== '');
   const commands = [
-    ...missing.map((one) => `echo ${shellWord(JSON.stringify(one))} | kubectl create --validate=false -f -`),
-    ...labels.map(([key, value]) => `kubectl label nodes --all --overwrite ${shellWord(`${key}=${value}`)}`),
+    ...missing.map((one) => shell`echo ${JSON.stringify(one)} | kubectl create --validate=false -f -`),
+    ...labels.map(([key, value]) => shell`kubectl label nodes --all --overwrite ${`${key}=${value}`}`),
     ...mounting.map(
-      ({ namespace }) => `kubectl annotate namespace ${namespace} simulation.keelson/ignore-missing=true`,
+      ({ namespace }) => shell`kubectl annotate namespace ${namespace} simulation.keelson/ignore-missing=true`,
     ),
   ];
   return [...new Set(commands)];
@@ -65,17 +65,18 @@ function secretCommands({ project, sample }: Environment, objects: Snapshot): re
     .filter((name) => !objects.some((one) => one.kind === 'Secret' && one.name === name))
     .map((name) => {
       const own = references.filter((one) => one.name === name);
-      const scope = `-n ${shellWord(own[0]?.namespace || usual)}`;
+      const namespace = own[0]?.namespace || usual;
       const file = project.files.find(({ objects: [only, ...others] }) => {
         const isSecret = only?.['kind'] === 'Secret' && nameOf(only) === name;
         return isSecret && others.length === 0 && textAt(only, 'metadata', 'namespace') === '';
       });
-      if (file !== undefined) return `kubectl apply --validate=false -f ${shellWord(file.path)} ${scope}`;
+      if (file !== undefined) return shell`kubectl apply --validate=false -f ${file.path} -n ${namespace}`;
       const keys = new Set(own.flatMap((one) => one.keys));
-      const literals = [...(keys.size > 0 ? keys : ['username', 'password'])].map(
-        (key) => `--from-literal ${shellWord(`${key}=placeholder-${key}`)}`,
-      );
-      return `kubectl create secret generic ${name} ${scope} ${literals.join(' ')}`;
+      const literals = [...(keys.size > 0 ? keys : ['username', 'password'])].flatMap((key) => [
+        '--from-literal',
+        `${key}=placeholder-${key}`,
+      ]);
+      return shell`kubectl create secret generic ${name} -n ${namespace} ${literals}`;
     });
 }
 

@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
 import { counted } from '../../base/counted.ts';
+import { shell } from '../../base/shell-word.ts';
 import { adviceOn } from '../exercise.ts';
 import { CHAOS_TEST_FLAGS } from '../flags.ts';
 import { namespaceOf, targetsOf } from '../pod/manifests.ts';
@@ -95,7 +96,7 @@ function workloadLines({ environment, env, scenarios, remarks }: Draft): readonl
     'env:',
     ...items([`SAMPLE=${sample.file.path}`, ...env]),
     '',
-    `# Commands that create what the operator or the sample needs, such as: kubectl create secret generic -n ${namespace} ...`,
+    `# Commands that create what the operator or the sample needs, such as: ${shell`kubectl create secret generic -n ${namespace}`} ...`,
     'setup:',
     ...items(setupOf(environment)),
     '',

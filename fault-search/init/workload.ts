@@ -1,4 +1,4 @@
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { groupOf, nameOf, namespaceOf, ofKind, targetsOf } from '../pod/manifests.ts';
 import { type JsonObject, objectsAt, textAt } from '../state/entry.ts';
 import type { Drift } from './children.ts';
@@ -55,25 +55,26 @@ export interface Commands {
 /** Returns the commands for an environment's sample. */
 export function commandsOf({ project, sample, companions }: Environment): Commands {
   const { file, written: given, definition } = sample;
-  const scopeOf = (one: Sample): string => {
+  const scopeOf = (one: Sample): readonly string[] => {
     const namespace = namespaceFor(one, project);
-    return namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;
+    return namespace === 'default' ? [] : ['-n', namespace];
   };
+  const scope = scopeOf(sample);
   // Validation would download the OpenAPI document in every run.
-  const apply = (one: Sample, path: string): string => `kubectl apply --validate=false -f ${path}${scopeOf(one)}`;
+  const apply = (one: Sample, path: string): string => shell`kubectl apply --validate=false -f ${path} ${scopeOf(one)}`;
   const patch = (from: JsonObject, to: JsonObject): string =>
-    `--type merge -p ${shellWord(JSON.stringify(patchBetween(from, to)))}`;
+    shell`--type merge -p ${JSON.stringify(patchBetween(from, to))}`;
   const isSingle = file.objects.length === 1;
-  const subject = (isSingle ? '-f "$SAMPLE"' : shellWord(`${nameOf(definition)}/${nameOf(given)}`)) + scopeOf(sample);
+  const subject = isSingle ? shell`-f "$SAMPLE" ${scope}` : shell`${`${nameOf(definition)}/${nameOf(given)}`} ${scope}`;
   const create = (object: JsonObject): string => {
-    if (object === given) return apply(sample, '"$SAMPLE"');
+    if (object === given) return shell`kubectl apply --validate=false -f "$SAMPLE" ${scope}`;
     const list = { apiVersion: 'v1', kind: 'List', items: file.objects.map((one) => (one === given ? object : one)) };
     const source = isSingle
       ? `kubectl patch --local -o json -f "$SAMPLE" ${patch(given, object)}`
-      : `printf %s ${shellWord(JSON.stringify(list))}`;
+      : shell`printf %s ${JSON.stringify(list)}`;
     return `${source} | ${apply(sample, '-')}`;
   };
-  const others = companions.map((one) => apply(one, shellWord(one.file.path)));
+  const others = companions.map((one) => apply(one, one.file.path));
   return {
     prepare: others.join(' && '),
     first: (object) => [...others, create(object)].join(' && '),
@@ -155,7 +156,7 @@ export function setupOf({ project, sample, companions, setup }: Environment): re
   const existing = ['default', 'kube-system', ...objects.map(namespaceOf), ...ofKind(objects, 'Namespace').map(nameOf)];
   const needed = new Set([sample, ...companions].map((one) => namespaceFor(one, project)));
   const missing = [...needed].filter((name) => !existing.includes(name));
-  return [...missing.map((name) => `kubectl create namespace ${shellWord(name)}`), ...setup];
+  return [...missing.map((name) => shell`kubectl create namespace ${name}`), ...setup];
 }
 
 /** Returns the sample's namespace, or else one that the operator watches. */

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../base/error-message.ts';
+import { shell } from '../../base/shell-word.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { readManifests } from '../../embed/manifest-files.ts';
 import { itemsOf, parseManifests } from '../../embed/manifests.ts';
@@ -38,7 +39,7 @@ async function kustomize(file: string): Promise<readonly object[]> {
   const { stdout } = await promisify(execFile)('kubectl', ['kustomize', dirname(file)], options).catch(
     ({ code, message }: NodeJS.ErrnoException) => {
       const reason = code === 'ENOENT' ? 'kubectl was not found' : message.trim().split('\n').at(-1);
-      throw new UsageError(`kubectl kustomize ${dirname(file)}: ${reason}`);
+      throw new UsageError(`${shell`kubectl kustomize ${dirname(file)}`}: ${reason}`);
     },
   );
   return parseManifests(stdout, file).flatMap((document) => itemsOf(document, file));

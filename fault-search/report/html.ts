@@ -1,4 +1,5 @@
 import { counted } from '../../base/counted.ts';
+import { shell } from '../../base/shell-word.ts';
 import { lineDiff } from '../../kube-client/objects/line-diff.ts';
 import { escaped } from '../drawing/drawing.ts';
 import { describeStep } from '../exercise.ts';
@@ -18,7 +19,7 @@ import {
 import { type Cause, groupByCause } from './causes.ts';
 import { hintFor } from './hints.ts';
 import { STYLE } from './style.ts';
-import { commandLine, excerpt, explainUntried, HEADINGS, NOT_REPRODUCED, occasionOf, summaryOf } from './text.ts';
+import { excerpt, explainUntried, HEADINGS, NOT_REPRODUCED, occasionOf, summaryOf } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
@@ -31,8 +32,8 @@ export function reportHtml(verdict: Verdict, replays: readonly string[]): string
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${HEADINGS[outcome]}: keelson chaos ${command}</title><style>${STYLE}</style></head><body>
-<header class="${outcome}"><p class="muted">keelson chaos ${command}</p><h1>${HEADINGS[outcome]}</h1>
+<title>${HEADINGS[outcome]}: ${shell`keelson chaos ${command}`}</title><style>${STYLE}</style></head><body>
+<header class="${outcome}"><p class="muted">${shell`keelson chaos ${command}`}</p><h1>${HEADINGS[outcome]}</h1>
 <p>${escaped(summary.charAt(0).toUpperCase() + summary.slice(1))}.</p>${outputHtml(output)}
 <details${failures.length === 0 ? ' open' : ''}><summary>The test</summary><pre>${escaped(testText(test))}</pre></details></header>
 ${chapters.length > 1 ? indexHtml(chapters) : ''}
@@ -96,11 +97,9 @@ function indexHtml(chapters: readonly Chapter[]): string {
 
 function testText({ flags, program }: TestDefinition): string {
   const given = [...flags].flatMap(([name, values]) =>
-    values.split(COMMAND_SEPARATOR).map((value) => commandLine([`--${name}`, value])),
+    values.split(COMMAND_SEPARATOR).map((value) => shell`--${name} ${value}`),
   );
-  return ['keelson chaos run', ...given, program.length === 0 ? '--no-program' : commandLine(['--', ...program])].join(
-    ' \\\n  ',
-  );
+  return ['keelson chaos run', ...given, program.length === 0 ? '--no-program' : shell`-- ${program}`].join(' \\\n  ');
 }
 
 function failureHtml(
@@ -121,7 +120,7 @@ function failureHtml(
         : `${step === 0 ? 'after the start of the program' : `after step ${step}`} of run ${run}. ${isReproduced ? 'It recurred in a second run, and not in a control run.' : NOT_REPRODUCED}`,
     ],
     ['Hint', hint && escaped(hint)],
-    ['Replay', replay && `<code>${escaped(commandLine(['keelson', 'chaos', 'replay', replay]))}</code>`],
+    ['Replay', replay && `<code>${escaped(shell`keelson chaos replay ${replay}`)}</code>`],
   ];
   return `<article id="f${index}"><h3>${escaped(findings[0]?.text ?? '')}</h3>
 <dl>${facts.flatMap(([name, html]) => (html === undefined ? [] : `<dt>${name}<dd>${html}`)).join('')}</dl>

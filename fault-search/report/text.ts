@@ -1,5 +1,5 @@
 import { counted } from '../../base/counted.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { describeFault } from '../fault.ts';
 import { nameOf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
@@ -149,8 +149,8 @@ export function failureText(failure: Failure, replay: string | undefined): strin
     ...shown.flatMap(({ kind, text, output = [] }) => [`Finding: ${kind}: ${text}`, ...quoted(output)]),
     ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
     ...(hint === undefined ? [] : [`Hint:    ${hint}`]),
-    ...(replay === undefined ? [] : [`Replay:  ${commandLine(['keelson', 'chaos', 'replay', replay])}`]),
-    ...(replay === undefined ? [] : [`Accept:  ${commandLine(accept)}`]),
+    ...(replay === undefined ? [] : [`Replay:  ${shell`keelson chaos replay ${replay}`}`]),
+    ...(replay === undefined ? [] : [`Accept:  ${shell`${accept}`}`]),
   ].join('\n');
 }
 
@@ -164,6 +164,3 @@ export function excerpt(output: readonly string[], count: number): readonly stri
   const panic = output.findLastIndex((line) => /^(?:panic|fatal error): /.test(line));
   return panic < 0 ? output.slice(-count) : output.slice(panic, panic + count);
 }
-
-/** Quotes words for a shell. */
-export const commandLine = (words: readonly string[]): string => words.map(shellWord).join(' ');

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { shell } from '../../base/shell-word.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../config.ts';
@@ -81,13 +82,13 @@ export function describeStrange(dataDir: string, { obstacles, hasEtcd, isUsed }:
 
 function wayFromEtcd({ name, dataDir, initialCluster, advertisePeerUrls }: MemberConfig): string {
   const urls = initialCluster.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`));
-  const founder = `--name ${name} --initial-cluster ${urls.join(',')} --initial-advertise-peer-urls ${advertisePeerUrls.join(',')}`;
+  const founder = shell`--name ${name} --initial-cluster ${urls.join(',')} --initial-advertise-peer-urls ${advertisePeerUrls.join(',')}`;
   const to = `${dataDir}.keelson`;
   // Members that each import their own directory would not form one cluster.
   const way =
     initialCluster.length > 1
       ? `Run etcd again, stop its writers, and save one file with etcdctl snapshot save FILE. Then restore that file for every member, each into a new directory or volume: etcdutl snapshot restore FILE --data-dir NEW ${founder} and start on that`
-      : `Stop etcd, then copy its data: keelson snapshot import --from ${dataDir} --data-dir ${to} ${founder} and start with --data-dir ${to}`;
+      : `Stop etcd, then copy its data: ${shell`keelson snapshot import --from ${dataDir} --data-dir ${to}`} ${founder} and start with ${shell`--data-dir ${to}`}`;
   return `${dataDir} is an etcd data directory. A member imports only that of a single etcd or of a restore for its --initial-cluster, without --wal-dir. Nothing was changed. ${way}`;
 }
 

@@ -1,3 +1,4 @@
+import { shell } from '../../base/shell-word.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { MemberConfig } from '../config.ts';
@@ -17,13 +18,14 @@ export class ForgottenError extends StoreError {
 export function rebuildCommand(
   config: MemberConfig,
   clientUrls: readonly string[],
-  tls = '--cacert FILE --cert FILE --key FILE',
+  tls: readonly string[] = ['--cacert', 'FILE', '--cert', 'FILE', '--key', 'FILE'],
 ): string {
   if (config.rebuildCommand !== undefined) return config.rebuildCommand;
   const { name, dataDir, walDir, advertisePeerUrls } = config;
   const endpoints = clientUrls.length > 0 ? clientUrls.join(',') : 'CLIENT-URLS-OF-THE-OTHERS';
-  const secured = clientUrls.some((url) => url.startsWith('https:')) ? ` ${tls}` : '';
-  return `keelson cluster rebuild --endpoints ${endpoints}${secured} --name ${name} --peer-url ${advertisePeerUrls[0] ?? ''} --data-dir ${dataDir}${walDir === undefined ? '' : ` --wal-dir ${walDir}`}`;
+  const secured = clientUrls.some((url) => url.startsWith('https:')) ? tls : [];
+  const wal = walDir === undefined ? [] : ['--wal-dir', walDir];
+  return shell`keelson cluster rebuild --endpoints ${endpoints} ${secured} --name ${name} --peer-url ${advertisePeerUrls[0] ?? ''} --data-dir ${dataDir} ${wal}`;
 }
 
 /**

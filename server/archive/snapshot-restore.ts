@@ -1,3 +1,4 @@
+import { shell } from '../../base/shell-word.ts';
 import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import { planMemory } from '../../io/memory-plan.ts';
@@ -85,6 +86,6 @@ export function restoredText(settings: RestoreSettings, restored: Imported): str
       : 'Start it';
   return `Restored into ${dataDir}: revision ${revision}, ${compacted}, ${revisions} revisions of keys, ${leases} leases.
 ${next}:
-  keelson member --name ${name} --data-dir ${dataDir} ...
+  ${shell`keelson member --name ${name} --data-dir ${dataDir}`} ...
 `;
 }

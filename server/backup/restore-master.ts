@@ -1,6 +1,6 @@
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { planRestore } from '../../backup/read/plan.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { restorePoint } from '../../config/backup-command-options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -86,7 +86,7 @@ export async function restoreMaster(
 const describeRequest = ({ settings }: RestoreCommand): string =>
   (['restore', 'restore-timeline', 'backup-url'] as const)
     .filter((name) => settings.has(name))
-    .map((name) => `--${name} ${shellWord(String(settings.get(name)).replace(/\?.*/, ''))}`)
+    .map((name) => shell`--${name} ${String(settings.get(name)).replace(/\?.*/, '')}`)
     .join(' ');
 
 async function discardRestore(machine: MasterMachine): Promise<void> {

@@ -11,6 +11,7 @@ import { started } from '../../backup/read/row-state.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
 import { counted } from '../../base/counted.ts';
 import { messageOf } from '../../base/error-message.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
@@ -56,7 +57,7 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
     warn(`${message}; using earlier certificates and keys`),
   );
   const layout = layoutOf(files);
-  const { member, certDir, command, isMaster = false } = await destinationOf(settings, layout, host);
+  const { member, certDir, startCommand, isMaster = false } = await destinationOf(settings, layout, host);
   if (certDir !== undefined) checkCertificates(files, certDir, host.files);
   // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
   const checked = snapshotFile === undefined ? started(checkSource(archive, { ...settings, layout }, host)) : undefined;
@@ -117,7 +118,7 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
       ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
       ...(start === undefined ? [] : describePlan(start)),
       ...(snapshotFile === undefined && settings.startsMaster !== true
-        ? [nextStep(member), `  keelson ${command} ...`]
+        ? [nextStep(member), `  ${startCommand} ...`]
         : []),
     ],
   };
@@ -168,7 +169,7 @@ interface Destination {
   readonly member: RestoreSettings;
   readonly certDir: string | undefined;
   /** The command that starts the result. */
-  readonly command: string;
+  readonly startCommand: string;
   readonly isMaster?: boolean;
 }
 
@@ -179,17 +180,19 @@ async function destinationOf(
   host: Host,
 ): Promise<Destination> {
   const { member, certDir, snapshotFile } = settings;
-  const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
+  const flags = shell`--name ${member.name} --data-dir ${member.dataDir}`;
   if (settings.startsMaster === true && layout !== 'master') throw new UsageError(LACKS_KEYS);
   if (layout === undefined && certDir !== undefined)
     throw new UsageError('--cert-dir: the archive has no certificates; `keelson server` archives them if it encrypts');
-  if (layout === undefined || snapshotFile !== undefined) return { member, certDir, command: `member ${flags}` };
+  if (layout === undefined || snapshotFile !== undefined)
+    return { member, certDir, startCommand: `keelson member ${flags}` };
   if (layout === 'server' || certDir !== undefined) {
     const own = certDir ?? `${member.dataDir}-pki`;
     return {
       member,
       certDir: own,
-      command: layout === 'server' ? `server ${flags} --cert-dir ${own}` : `member ${flags}`,
+      startCommand:
+        layout === 'server' ? `keelson server ${flags} ${shell`--cert-dir ${own}`}` : `keelson member ${flags}`,
     };
   }
   if (member.initialCluster.length > 1)
@@ -198,13 +201,13 @@ async function destinationOf(
   await assertNotForeign(paths, host.disk);
   if (host.files.exists(paths.record))
     throw new UsageError(`--data-dir: ${paths.root} belongs to a master; a restore needs an empty or new directory`);
-  const command = `server --init --data-dir ${paths.root}`;
+  const startCommand = shell`keelson server --init --data-dir ${paths.root}`;
   // A new cluster ID keeps out the masters of an earlier restore, which have the same keys.
   const initialClusterToken = host.random.hex(16);
   return {
     member: { ...member, dataDir: paths.store, initialClusterToken },
     certDir: paths.pki,
-    command,
+    startCommand,
     isMaster: true,
   };
 }

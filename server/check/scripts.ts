@@ -1,6 +1,6 @@
 /** The programs of the check's Pods, for busybox. */
 
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { CHECK_LIMITS } from './limits.ts';
 import type { Probe, ProbeResult } from './model.ts';
 
@@ -69,7 +69,7 @@ export function clientScript(
   { serviceIp, patienceMs }: { readonly serviceIp: string; readonly patienceMs: number },
 ): string {
   return [
-    `patience=${Math.ceil(patienceMs / 1000)} expected=${shellWord(serviceIp)} type=${serviceIp.includes(':') ? 'aaaa' : 'a'}`,
+    `patience=${Math.ceil(patienceMs / 1000)} expected=${shell`${serviceIp}`} type=${serviceIp.includes(':') ? 'aaaa' : 'a'}`,
     `limit=${Math.max(CHECK_LIMITS.callSeconds, Math.floor((patienceMs / 1000) * CHECK_LIMITS.callShare))}`,
     FUNCTIONS,
     'exec >>/dev/termination-log',
@@ -80,7 +80,7 @@ export function clientScript(
 
 function seriesOf({ kind, address }: Probe): string {
   const { directCalls, serviceCalls } = CHECK_LIMITS;
-  const url = (file: string): string => shellWord(`http://${address}/${file}`);
+  const url = (file: string): string => shell`${`http://${address}/${file}`}`;
   switch (kind) {
     case 'pod':
       return `${directCalls} get ${url('small')}`;
@@ -91,10 +91,10 @@ function seriesOf({ kind, address }: Probe): string {
     case 'dns':
       return `${serviceCalls} lookup`;
     case 'dns-server':
-      return `${directCalls} lookup ${shellWord(address)}`;
+      return `${directCalls} lookup ${shell`${address}`}`;
     case 'api':
     case 'api-server':
-      return `1 api ${shellWord(address)}`;
+      return `1 api ${shell`${address}`}`;
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { type Checked, NO, unknown, yes } from '../../base/checked.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { type Observation, relate } from '../../member/lineage/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
@@ -51,7 +52,7 @@ export function describeSilent(voters: readonly Member[], peers: readonly Peer[]
     const moved = peers.find(({ status }) => status?.memberId === voter.ID);
     if (moved !== undefined) return describeOutdated(voter, [moved.url]);
     const id = voter.ID.toString(16);
-    return `the voter ${voter.name || id} does not run at ${voter.peerURLs.join()}: start it, or remove it with etcdctl member remove ${id}`;
+    return `the voter ${voter.name || id} does not run at ${voter.peerURLs.join()}: start it, or remove it with ${shell`etcdctl member remove ${id}`}`;
   });
   return texts.join('; ');
 }

@@ -47,6 +47,8 @@ export interface Host {
   copyOwner(path: string, from: string): Promise<void>;
   /** Derives keys from a pre-shared token. It is deliberately slow. */
   stretchToken(token: string): Buffer;
+  /** Whether standard output is a terminal. Otherwise it may be a log, which gets no secret. */
+  readonly isTerminal: boolean;
   /** Prints a line on standard output. */
   print(line: string): void;
   /** These two print a line on standard error. */

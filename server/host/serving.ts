@@ -53,6 +53,9 @@ export const servingHost: Host = {
     if (process.getuid?.() === 0 && uid !== 0) await lchown(path, uid, gid);
   },
   stretchToken: (token) => scryptSync(token, 'keelson pre-shared token', 52, SCRYPT),
+  get isTerminal() {
+    return process.stdout.isTTY;
+  },
   print: (line) => void process.stdout.write(`${line}\n`),
   printProgress,
   warn: (line) => void process.stderr.write(`keelson: warning: ${line}\n`),

@@ -168,9 +168,8 @@ async function isSoleMember(config: MemberConfig, io: MemberIo): Promise<boolean
 }
 
 /** Returns client flags with those TLS files of this member that also work for connecting to the others. */
-function tlsFlags(choice: TlsChoice | undefined): string {
-  if (choice?.type !== 'files') return '--insecure-skip-tls-verify';
+function tlsFlags(choice: TlsChoice | undefined): readonly string[] {
+  if (choice?.type !== 'files') return ['--insecure-skip-tls-verify'];
   const { certFile, keyFile, trustedCaFile } = choice.settings;
-  const ca = trustedCaFile === undefined ? '' : `--cacert ${trustedCaFile} `;
-  return `${ca}--cert ${certFile} --key ${keyFile}`;
+  return [...(trustedCaFile === undefined ? [] : ['--cacert', trustedCaFile]), '--cert', certFile, '--key', keyFile];
 }

@@ -1,3 +1,4 @@
+import { shell } from '../../base/shell-word.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { Member } from '../../member/member.ts';
@@ -12,7 +13,7 @@ export const isSameUrls = (a: readonly string[], b: readonly string[]): boolean 
 
 /** Says that the cluster lists a member under other peer URLs than it has, and how to correct that with a quorum. */
 export const describeOutdated = ({ ID, name, peerURLs }: Entry, urls: readonly string[]): string =>
-  `the cluster lists ${name} with the outdated peer URL ${peerURLs.join()}, but it has ${urls.join()}: run etcdctl member update ${ID.toString(16)} --peer-urls=${urls.join()}`;
+  `the cluster lists ${name} with the outdated peer URL ${peerURLs.join()}, but it has ${urls.join()}: run ${shell`etcdctl member update ${ID.toString(16)} --peer-urls=${urls.join()}`}`;
 
 /**
  * Compares the configured peer URLs with the member's entry, once after its start. A sole voter updates the entry. Any

@@ -1,3 +1,4 @@
+import { shell } from '../../base/shell-word.ts';
 import { createFailure } from '../../config/usage-error.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { CALL } from '../host/limits.ts';
@@ -94,16 +95,15 @@ function howToStart({ name, peerUrl }: ReplaceOptions, members: readonly Member[
   const others = members.filter((member) => member.ID !== ID);
   const isSecure = (urls: readonly string[]): boolean => urls.some((url) => url.startsWith('https:'));
   const areClientsSecure = isSecure(others.flatMap(({ clientURLs }) => clientURLs));
-  const tls = (side: string): string => `--${side}cert-file FILE --${side}key-file FILE --${side}trusted-ca-file FILE`;
-  const flags = [
-    `--name ${name} --data-dir DIR`,
-    `--initial-cluster-state existing --initial-cluster ${initialCluster(members, ID, name)}`,
-    `--listen-peer-urls ${peerUrl} --initial-advertise-peer-urls ${peerUrl}`,
-    ...['listen', 'advertise'].map(
-      (what) => `--${what}-client-urls ${areClientsSecure ? 'https' : 'http'}://HOST:PORT`,
-    ),
-    ...(isSecure([peerUrl]) ? [tls('peer-')] : []),
-    ...(areClientsSecure ? [tls('')] : []),
-  ];
-  return `start it now, on an empty data directory, replacing the placeholders in capital letters:\n  keelson member ${flags.join(' ')}`;
+  const tls = (side: string): string[] =>
+    ['cert', 'key', 'trusted-ca'].flatMap((what) => [`--${side}${what}-file`, 'FILE']);
+  const secured = [...(isSecure([peerUrl]) ? tls('peer-') : []), ...(areClientsSecure ? tls('') : [])];
+  const clientUrl = `${areClientsSecure ? 'https' : 'http'}://HOST:PORT`;
+  const command = [
+    shell`keelson member --name ${name} --data-dir DIR`,
+    shell`--initial-cluster-state existing --initial-cluster ${initialCluster(members, ID, name)}`,
+    shell`--listen-peer-urls ${peerUrl} --initial-advertise-peer-urls ${peerUrl}`,
+    shell`--listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl} ${secured}`,
+  ].join(' ');
+  return `start it now, on an empty data directory, replacing the placeholders in capital letters:\n  ${command}`;
 }

@@ -1,5 +1,6 @@
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { shell } from '../../base/shell-word.ts';
 import { loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 import { CheckApi } from '../check/api.ts';
 import { readPodError, readPodsOn } from '../check/survey.ts';
@@ -32,7 +33,7 @@ export const areControllersPaused = (): Promise<boolean> =>
  */
 export async function awaitNode(machine: Machine, print: Print): Promise<boolean> {
   const { name, role, ignored = [] } = machine;
-  const command = `sudo keelson check --nodes ${name}`;
+  const command = shell`sudo keelson check --nodes ${name}`;
   const skip = (reason: string, state: string): true => {
     print(`  the check is skipped, because ${reason}\n\nThe ${role} ${name} ${state}.`);
     return true;

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { shell } from '../../base/shell-word.ts';
 import type { Given } from '../../config/flag.ts';
 import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { generateToken } from '../master/membership/preshared-token.ts';
@@ -136,7 +137,7 @@ export function undo({
       );
     if (hasData || facts.isNode)
       printLine('If this machine is still in its cluster and should leave it for good, run on a remaining master:');
-    if (hasData) printLine(`  sudo keelson cluster remove ${name}`);
-    if (facts.isNode) printLine(`  kubectl delete node ${name}`);
+    if (hasData) printLine(`  ${shell`sudo keelson cluster remove ${name}`}`);
+    if (facts.isNode) printLine(`  ${shell`kubectl delete node ${name}`}`);
   });
 }

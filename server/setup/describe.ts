@@ -1,4 +1,4 @@
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Finding, Stage, Step } from './model.ts';
 import { TASKS } from './tasks.ts';
 
@@ -25,9 +25,9 @@ function describeStep(step: Step): readonly string[] {
     case 'optional':
       return step.steps.flatMap(describeStep);
     case 'run':
-      return [step.argv.map(shellWord).join(' ')];
+      return [shell`${step.argv}`];
     case 'keelson':
-      return [['keelson', ...step.args].map(shellWord).join(' ')];
+      return [shell`keelson ${step.args}`];
     case 'key':
       return [`download ${step.url} to ${step.path}, or a renewed copy if it has expired`];
     case 'begin':

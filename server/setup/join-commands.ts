@@ -1,5 +1,5 @@
 import { counted } from '../../base/counted.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { invalidValue } from '../../config/usage-error.ts';
 import { nodeHost } from '../host/node.ts';
 import { waitFor } from '../host/wait.ts';
@@ -35,15 +35,8 @@ export async function createJoinCommands(choices: Choices, ttlMs = DAY_MS): Prom
   const addresses = apiUrlsOf(requireRecord(MASTER)).map((url) => url.replace(/^https:\/\/|:6443$/g, ''));
   const commandOf = (created: SetupToken) => {
     const token = formatSetupToken(created);
-    const words = [
-      created.role,
-      ...sharedFlags(created.role, choices),
-      '--join',
-      addresses.join(),
-      '--token-file',
-      '-',
-    ].map(shellWord);
-    return { token, command: `echo ${token} | sudo keelson setup ${words.join(' ')}` };
+    const flags = [...sharedFlags(created.role, choices), '--join', addresses.join()];
+    return { token, command: shell`echo ${token} | sudo keelson setup ${created.role} ${flags} --token-file -` };
   };
   return {
     master: commandOf(await createMasterToken(Math.min(ttlMs, DAY_MS))),

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { createFailure } from '../../config/usage-error.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Step, Texts } from './model.ts';
@@ -48,7 +48,7 @@ export async function execute(argv: readonly string[], journal?: string): Promis
   const logged = journal === undefined ? '' : await query('journalctl', `--unit=${journal}`, since, '--output=cat');
   const quoted = [printed, logged].flatMap((text) => text.split('\n').filter(Boolean).slice(-SETUP_LIMITS.quotedLines));
   process.stderr.write(quoted.map((line) => `  ${withoutTokens(line).slice(0, 500)}\n`).join(''));
-  throw createFailure(`${argv.map(shellWord).join(' ')} failed`);
+  throw createFailure(`${shell`${argv}`} failed`);
 }
 
 /** Returns the command line of another command of this program, which acts as the master's user. */
@@ -74,8 +74,9 @@ export async function runVisibly(
   });
   const [code] = await once(child, 'exit');
   // A server exits with 0 when it is stopped.
-  if (child.killed) throw createFailure(`keelson ${args[0]} was stopped after ${timeout / 3_600_000} hours`);
-  if (code !== 0) throw createFailure(`keelson ${args[0]} failed`);
+  if (child.killed)
+    throw createFailure(`${shell`keelson ${args.slice(0, 1)}`} was stopped after ${timeout / 3_600_000} hours`);
+  if (code !== 0) throw createFailure(`${shell`keelson ${args.slice(0, 1)}`} failed`);
 }
 
 const withoutTokens = (line: string): string => line.replace(/\b(\w{6}\.)[a-z0-9]{16}\b|(keelson\d\.)\S+/g, '$1$2…');

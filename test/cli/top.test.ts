@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
@@ -57,7 +57,7 @@ describe('keelson top', { timeout: 120_000 }, () => {
     if (!existsSync('/usr/bin/script')) return t.skip('no program `script` makes a terminal here');
     const command = [process.execPath, KEELSON, 'top', '--by=user', '--sort=stored', '--interval=100ms'];
     const env = { SHELL: '/bin/sh', TERM: 'xterm', KUBECONFIG: cluster.kubeconfig };
-    const terminal = start('/usr/bin/script', ['-qec', `exec ${command.map(shellWord).join(' ')}`, '/dev/null'], {
+    const terminal = start('/usr/bin/script', ['-qec', shell`exec ${command}`, '/dev/null'], {
       env,
     });
     t.after(() => terminal.stop('SIGKILL'));

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
 import { environmentOfChildren } from '../../cli/up/environment.ts';
 import type { Pulse } from '../../console/page/contract.ts';
@@ -161,8 +161,8 @@ it('ends by the signal, not by a crash, when its terminal is closed', { timeout:
   const [scratch, ended] = [join(folder, 'terminal'), join(folder, 'ended')];
   const command = [MAIN, 'up', '--members', '1', '--port', '0', '--console=false', '--data-dir', scratch];
   // The shell is the session leader: only it is signalled when the terminal closes, as when a window is closed.
-  const program = [process.execPath, ...command].map(shellWord).join(' ');
-  const inside = `trap 'kill -HUP $!' HUP; ${program} & wait $!; wait $!; echo $? > ${shellWord(ended)}`;
+  const program = shell`${process.execPath} ${command}`;
+  const inside = `trap 'kill -HUP $!' HUP; ${program} & wait $!; wait $!; echo $? > ${shell`${ended}`}`;
   const terminal = start('/usr/bin/script', ['-qc', inside, '/dev/null'], { env: { SHELL: '/bin/sh' } });
   try {
     await terminal.waitFor(/Ctrl-C stops it\./, 60_000);
@@ -217,9 +217,4 @@ it('variables for settings that `up` controls do not reach its members; others d
   const { environment, ignored } = environmentOfChildren({ ETCD_NAME: 'x', ETCD_SNAPSHOT_COUNT: '5', HOME: '/root' });
   assert.deepEqual(environment, { ETCD_SNAPSHOT_COUNT: '5', HOME: '/root' });
   assert.deepEqual(ignored, ['ETCD_NAME']);
-});
-
-it('a path is one word of a shell', () => {
-  assert.equal(shellWord('/tmp/a-b'), '/tmp/a-b');
-  assert.equal(shellWord("/tmp/it's a"), `'/tmp/it'\\''s a'`);
 });

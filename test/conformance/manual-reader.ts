@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Machine, WAIT } from '../kit/masters.ts';
@@ -128,7 +128,9 @@ export class ManualReader {
 
   #check(step: Step, printed: string, code: number | null): string {
     assertAsShown(step, printed, code);
-    this.#token = /keelson1\.\S+/.exec(printed)?.[0] ?? this.#token;
+    // On a terminal, a master prints the token in place of its file.
+    const file = /--token-file (\/\S+)/.exec(printed)?.[1];
+    this.#token = /keelson1\.\S+/.exec(file ? readFileSync(file, 'utf8') : printed)?.[0] ?? this.#token;
     return printed;
   }
 

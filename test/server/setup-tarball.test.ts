@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { shellWord } from '../../base/shell-word.ts';
+import { shell } from '../../base/shell-word.ts';
 import { inspectTarball } from '../../server/setup/update/package.ts';
 import { tarballSteps } from '../../server/setup/update/tarball.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
@@ -31,7 +31,7 @@ function versionIn(prefix: string): string {
 }
 
 const execute = (commands: readonly Command[]): void =>
-  void execFileSync('sh', ['-ec', commands.map((argv) => argv.map(shellWord).join(' ')).join('\n')], {
+  void execFileSync('sh', ['-ec', commands.map((argv) => shell`${argv}`).join('\n')], {
     timeout: 60_000,
   });
 

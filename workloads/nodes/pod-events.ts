@@ -1,5 +1,6 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../apiserver/api/core/pod.ts';
 import type { EventFacts } from '../../apiserver/controller-api/record.ts';
+import { shell } from '../../base/shell-word.ts';
 import { CONFIG_ERROR, pullPause } from './container-life.ts';
 import { isAboutSecret } from './pod-needs.ts';
 import { IGNORE_MISSING } from './simulation.ts';
@@ -71,6 +72,6 @@ function secretHint({ metadata }: Pod, failure: string): readonly EventFacts[] {
   if (!isAboutSecret(failure)) return [];
   const message =
     'Simulated Jobs and operators create no Secrets. Create the Secret, or start the Pod without it: ' +
-    `kubectl annotate namespace ${metadata.namespace} ${IGNORE_MISSING}=true`;
+    shell`kubectl annotate namespace ${metadata.namespace ?? ''} ${IGNORE_MISSING}=true`;
   return [warning('Simulated', message)];
 }

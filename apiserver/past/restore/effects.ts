@@ -1,6 +1,6 @@
 /** What happens when a whole cluster goes back to an earlier point, and what its operator should do. */
 
-import { shellWord } from '../../../base/shell-word.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import type { Located } from '../objects.ts';
@@ -254,5 +254,5 @@ function commandOf(
   [verb, ...flags]: NonNullable<Finding['kubectl']>,
 ): string {
   const scope = namespace === '' ? [] : ['-n', namespace];
-  return ['kubectl', verb, `${definition.kind.toLowerCase()}/${name}`, ...scope, ...flags].map(shellWord).join(' ');
+  return shell`kubectl ${verb} ${`${definition.kind.toLowerCase()}/${name}`} ${scope} ${flags}`;
 }

@@ -1,3 +1,4 @@
+import { shell } from '../../../base/shell-word.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { isKind, type Located, objectName } from '../objects.ts';
@@ -6,7 +7,7 @@ import { resourceText } from '../reports.ts';
 import { type Item, isRoot, isTerminating } from './item.ts';
 
 const retain = (volume: string): string =>
-  `kubectl patch pv ${volume} -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`;
+  shell`kubectl patch pv ${volume} -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`;
 
 /** Returns what to do about an object that is still being deleted. A deletion cannot be cancelled. */
 export async function terminatingAdvice({ access }: PastQuery, place: Located, current: KubeObject): Promise<string> {
@@ -46,8 +47,9 @@ export async function conflictAdvice(
 function reuseAdvice(item: Item, timeline: number | undefined): string {
   const { definition, namespace, name, revision } = item;
   const resource = resourceText(objectName(item));
-  const point = `${timeline === undefined ? '' : `--timeline ${timeline} `}--at ${revision}`;
-  const command = `keelson undelete ${resource}/${name}${namespace === '' ? '' : ` -n ${namespace}`} ${point}`;
+  const scope = namespace === '' ? [] : ['-n', namespace];
+  const history = timeline === undefined ? [] : ['--timeline', String(timeline)];
+  const command = shell`keelson undelete ${`${resource}/${name}`} ${scope} ${history} --at ${revision}`;
   if (!isKind(item, 'Namespace'))
     return `another ${definition.kind} is named "${name}" now. If you can do without it and all that depends on it, delete it and run ${command}`;
   return (

@@ -63,6 +63,7 @@ export function createHost(placed: Placed): Host {
     copyOwner: async () => undefined,
     stretchToken: (token) => hash('sha512', token, 'buffer').subarray(0, 52),
     printProgress: () => undefined,
+    isTerminal: false,
     warn: (line) => site.note(() => `${label}: warning: ${line}`),
   };
 }

@@ -1,6 +1,7 @@
 /** `keelson adopt --finish`, `--abandon`, `--export` and `--revert`. Errors of all: UsageError, ExitError. */
 
 import { dirname } from 'node:path';
+import { shell } from '../../../base/shell-word.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import { createFailure, ExitError, UsageError } from '../../../config/usage-error.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
@@ -128,7 +129,7 @@ export async function exportTo(machine: MasterMachine, file: string, { print, sa
     await exportStore(io, () => (older === undefined ? saveOwn() : withOlderRevisions(io.kv, older, saveOwn)));
   });
   print(
-    `Saved ${file}. ${isStacked ? 'Copy' : 'Restore etcd from it. Then copy'} it to each master, and run there: keelson adopt --revert ${file}`,
+    `Saved ${file}. ${isStacked ? 'Copy' : 'Restore etcd from it. Then copy'} it to each master, and run there: ${shell`keelson adopt --revert ${file}`}`,
   );
 }
 

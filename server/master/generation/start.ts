@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../base/assert.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
@@ -123,7 +124,7 @@ export async function fenceSelf(
   const mayBeRunning = 2 * left.length > others.length + 1;
   return new ExitError(
     mayBeRunning ? EXIT.failure : EXIT.removed,
-    `a restore or recovery has replaced this cluster: this master belongs to ${describeGeneration(own)}, and ${describeGeneration(latest)} succeeds it. It serves nothing, and its data is intact. To use this machine again, move the contents of ${host.root} away and join. If that was a trial or a mistake, stop it and run: keelson cluster resume --data-dir ${host.root}`,
+    `a restore or recovery has replaced this cluster: this master belongs to ${describeGeneration(own)}, and ${describeGeneration(latest)} succeeds it. It serves nothing, and its data is intact. To use this machine again, move the contents of ${host.root} away and join. If that was a trial or a mistake, stop it and run: ${shell`keelson cluster resume --data-dir ${host.root}`}`,
     { action: 'rejoin' },
   );
 }

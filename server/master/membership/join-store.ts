@@ -1,3 +1,4 @@
+import { shell } from '../../../base/shell-word.ts';
 import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { every, sleep } from '../../../io/timers.ts';
@@ -144,7 +145,7 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
     const responding = leaders.filter((leader) => leader !== undefined).length;
     if (unreachable === undefined || responding >= votersNeededToAdd(voters.length)) return undefined;
     return pending(
-      `cannot join: the master ${unreachable.name} does not respond at ${unreachable.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${unreachable.name}`,
+      `cannot join: the master ${unreachable.name} does not respond at ${unreachable.clientURLs.join(', ')}; start it, or run on another master: ${shell`keelson cluster remove ${unreachable.name}`}`,
     );
   });
 }

@@ -2,6 +2,7 @@ import { BOOTSTRAP_TOKEN_TYPE } from '../../../apiserver/api/core/bootstrap-toke
 import type { ConfigMap } from '../../../apiserver/api/core/config-map.ts';
 import { yaml } from '../../../apiserver/scheme/yaml-library.ts';
 import type { Random } from '../../../base/random.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { controlPlaneUrl, kubeadmObjects, NODE_TOKEN_GROUP, withPodSubnet } from '../../kubeadm/objects.ts';
 import { apiOf, CONFLICT, editConfigMap, NOT_FOUND } from '../state/admin-api.ts';
 import { editClusterInfo, SYSTEM_SECRETS } from '../state/cluster-info.ts';
@@ -70,8 +71,8 @@ export async function createNodeToken(
   await editClusterInfo(machine, () => publicKubeconfig(machine, server));
   const token = `${id}.${secret}`;
   const host = server.replace('https://', '');
-  const pin = `--discovery-token-ca-cert-hash sha256:${caHashOf(readAuthorities(machine)['ca.crt'])}`;
-  return { id, token, command: `kubeadm join ${host.includes('[') ? `'${host}'` : host} --token ${token} ${pin}` };
+  const pin = `sha256:${caHashOf(readAuthorities(machine)['ca.crt'])}`;
+  return { id, token, command: shell`kubeadm join ${host} --token ${token} --discovery-token-ca-cert-hash ${pin}` };
 }
 
 /** Deletes a token and reports whether it existed. Errors: UsageError, ExitError. */

@@ -1,4 +1,5 @@
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { VERSION } from '../../../base/version.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { Authorities } from '../state/keys/authorities.ts';
@@ -71,9 +72,9 @@ export function conflictOf(
   const holder = members.find(({ peerURLs, isLearner }) => !isLearner && peerURLs.includes(request.peerUrl));
   if (holder !== undefined) {
     const name = holder.name || holder.ID.toString(16);
-    return `the address ${request.peerUrl} belongs to the master ${name}; if this machine replaces it, first run on another master: keelson cluster remove ${name}`;
+    return `the address ${request.peerUrl} belongs to the master ${name}; if this machine replaces it, first run on another master: ${shell`keelson cluster remove ${name}`}`;
   }
   if (freeName(members, request) !== undefined) return undefined;
-  const [name] = request.names;
-  return `another master is named ${name}; choose a different --name, or first run on a master: keelson cluster remove ${name}`;
+  const [name = ''] = request.names;
+  return `another master is named ${name}; choose a different --name, or first run on a master: ${shell`keelson cluster remove ${name}`}`;
 }

@@ -1,7 +1,7 @@
 /** Applies a plan to a master's locked directory and its store. */
 
 import { join } from 'node:path';
-import { shellWord } from '../../../base/shell-word.ts';
+import { shell } from '../../../base/shell-word.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { createFailure, EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
 import { CALL } from '../../host/limits.ts';
@@ -68,7 +68,7 @@ export async function beginAtStart(
 const createInterruptedError = (finding: string, { machine, record }: StoppedMaster): ExitError =>
   new ExitError(
     EXIT.removed,
-    `a recovery of this master was interrupted, and this start does not finish it, because ${finding}. To return to that cluster, run keelson cluster remove ${shellWord(record.name)} there, move the contents of ${machine.root} away and join again. To finish the recovery instead, stop all other masters and start this one again`,
+    `a recovery of this master was interrupted, and this start does not finish it, because ${finding}. To return to that cluster, run ${shell`keelson cluster remove ${record.name}`} there, move the contents of ${machine.root} away and join again. To finish the recovery instead, stop all other masters and start this one again`,
     { action: 'rejoin' },
   );
 

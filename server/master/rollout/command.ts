@@ -1,5 +1,6 @@
 /** A command's side of a rollout: it checks, stores a target, and waits. The masters do the rest. */
 
+import { shell } from '../../../base/shell-word.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -86,7 +87,7 @@ async function assertAllRespond({ responds }: RolloutIo, { masters }: ClusterSta
   const name = masters[responses.indexOf(false)]?.name;
   if (name !== undefined)
     throw createFailure(
-      `the master ${name} does not respond; start it, or run keelson cluster remove ${name}. Nothing was changed`,
+      `the master ${name} does not respond; start it, or run ${shell`keelson cluster remove ${name}`}. Nothing was changed`,
     );
 }
 

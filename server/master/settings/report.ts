@@ -1,3 +1,4 @@
+import { shell } from '../../../base/shell-word.ts';
 import type { OperatorAction } from '../../../config/error-class.ts';
 import type { SettingsState } from '../state/settings/record.ts';
 import { releaseStateOf } from '../state/settings/release.ts';
@@ -36,7 +37,7 @@ export function problemsOf({ record, masters }: SettingsState): readonly Setting
     ...differences,
     {
       problem,
-      remedy: `if the masters do not finish it, run keelson upgrade --to ${current}`,
+      remedy: `if the masters do not finish it, run ${shell`keelson upgrade --to ${current}`}`,
       actions: ['finish-upgrade'],
     },
   ];

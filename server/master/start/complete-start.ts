@@ -1,3 +1,4 @@
+import { shell } from '../../../base/shell-word.ts';
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { storeRetries, waitFor } from '../../host/wait.ts';
@@ -14,7 +15,7 @@ import { type Master, updateRecord } from '../state/master.ts';
 import { createToken, joinCommand, tokenText } from '../state/token.ts';
 import { adoptPeerUrl, publishMove } from './move.ts';
 
-/** Completes a founding or a move, and returns the text that the master is ready. Only a founder's has a token. */
+/** Completes a founding or a move, and returns the text that the master is ready. */
 export async function completeStart(
   master: Master,
   kv: KvClient,
@@ -24,7 +25,7 @@ export async function completeStart(
   const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
   const paragraphs = [
     `The master ${record.name} is ready at ${record.apiUrl}.`,
-    exits ? 'It stops now, so that a service can take over.' : `  export KUBECONFIG=${machine.kubeconfig}`,
+    exits ? 'It stops now, so that a service can take over.' : `  ${shell`export KUBECONFIG=${machine.kubeconfig}`}`,
   ];
   const hasChosenAddress = record.state === 'founding' && givenAddress(settings) === undefined;
   if (hasChosenAddress && isLoopback(record.address))
@@ -37,16 +38,12 @@ export async function completeStart(
   if (record.adoption?.stage === 'following')
     paragraphs.push(
       'etcd is still the store. When all masters run Keelson, run on one of them:',
-      `  keelson adopt --finish --data-dir ${machine.root}`,
+      `  ${shell`keelson adopt --finish --data-dir ${machine.root}`}`,
     );
   if (record.state === 'founding' && record.kubeadm === undefined) {
     // A restored cluster's webhooks may reject these objects; `keelson token create --node` tries again.
     await prepareForNodes(machine).catch(warn("cannot create kubeadm's objects"));
-    if (preshared === undefined && !exits)
-      paragraphs.push(
-        'To add a master within 24 hours, run on its machine:',
-        `  ${await createJoinCommand(master, kv)}`,
-      );
+    if (preshared === undefined && !exits) paragraphs.push(...(await describeJoining(master, kv)));
   }
   if (record.state === 'founding') await updateRecord(master, { state: 'member' });
   if (machine.files.exists(restoreRequestOf(machine))) await machine.disk.remove(restoreRequestOf(machine));
@@ -63,13 +60,18 @@ export async function completeStart(
   return paragraphs.join('\n\n');
 }
 
-async function createJoinCommand(master: Master, kv: KvClient): Promise<string> {
+async function describeJoining(master: Master, kv: KvClient): Promise<readonly string[]> {
   const { machine, record } = master;
   const caPem = readAuthorities(machine)['ca.crt'];
   const token = await createToken(kv, machine, { caPem, ttlMs: MASTER_LIMITS.tokenTtlMs });
   await auditToken(master, token.id);
   await writeText(machine.token, `${tokenText(token)}\n`, machine.disk);
-  return joinCommand(record.apiUrl, token);
+  if (machine.isTerminal)
+    return ['To add a master within 24 hours, run on its machine:', `  ${joinCommand(record.apiUrl, token)}`];
+  return [
+    `To add a master within 24 hours, copy ${machine.token} to its machine, and run there:`,
+    `  ${shell`keelson server --join ${record.apiUrl} --token-file ${machine.token}`}`,
+  ];
 }
 
 async function registerOwnToken(master: Master, kv: KvClient, token: PresharedToken): Promise<void> {

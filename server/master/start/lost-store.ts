@@ -1,9 +1,10 @@
+import { shell } from '../../../base/shell-word.ts';
 import type { OperatorAction } from '../../../config/error-class.ts';
 import type { MasterMachine, MasterRecord } from '../state/directory.ts';
 
 /** Returns the command that copies this master's store from the other masters. */
 export const rebuildCommand = ({ root }: Pick<MasterMachine, 'root'>): string =>
-  `keelson cluster rebuild --data-dir ${root}`;
+  shell`keelson cluster rebuild --data-dir ${root}`;
 
 /** Returns the remedy for a damaged or missing store, or undefined if there are other masters to rebuild it from. */
 export function adviseSoleMaster(

@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { withCertificates } from '../../../config/backup-options.ts';
 import type { MemberOptions } from '../../../config/member/options.ts';
 import type { Settings, SettingValues } from '../../../config/settings.ts';
@@ -143,7 +144,7 @@ function explain({ machine, record }: Master, error: unknown): never {
   if (error instanceof ExitError && error.code === EXIT.removed)
     throw new ExitError(
       EXIT.removed,
-      `this master was removed from its cluster; to add it again, ${adviseJoining(machine)}. If another master was recovered by mistake, instead keep this data, stop that master and run: keelson cluster resume --data-dir ${machine.root}`,
+      `this master was removed from its cluster; to add it again, ${adviseJoining(machine)}. If another master was recovered by mistake, instead keep this data, stop that master and run: ${shell`keelson cluster resume --data-dir ${machine.root}`}`,
       { action: 'rejoin' },
     );
   if (error instanceof ExitError && error.cause instanceof WalError) {

@@ -1,5 +1,6 @@
 import { hash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { utf8Text } from '../../../base/bytes.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
@@ -112,4 +113,4 @@ const decodeToken = (row: Uint8Array): StoredToken => JSON.parse(utf8Text(decode
 
 /** Returns the command that joins another master. */
 export const joinCommand = (apiUrl: string, token: JoinToken): string =>
-  `keelson server --join ${apiUrl.includes('[') ? `'${apiUrl}'` : apiUrl} --token ${tokenText(token)}`;
+  shell`keelson server --join ${apiUrl} --token ${tokenText(token)}`;

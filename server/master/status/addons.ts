@@ -1,6 +1,7 @@
 import type { DaemonSet } from '../../../apiserver/api/apps/daemon-set.ts';
 import type { Deployment } from '../../../apiserver/api/apps/deployment.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { listAs, type Read } from '../../../kube-client/list.ts';
 import { ADDONS, type AddonName } from '../../../workloads/addons/settings.ts';
 import { acceptsAddons, type NodeState } from '../../nodes/node-state.ts';
@@ -99,7 +100,7 @@ function errorOf(pod: Pod, nowMs: number): string | undefined {
 export function* diagnoseAddons(addons: readonly AddonStatus[] = []): Iterable<Problem> {
   for (const { name, failure } of addons) {
     const { namespace, selector } = WORKLOADS[name];
-    const remedy = `see kubectl describe --namespace ${namespace} all --selector ${selector}; for the likely cause, run keelson check`;
+    const remedy = `see ${shell`kubectl describe --namespace ${namespace} all --selector ${selector}`}; for the likely cause, run keelson check`;
     if (failure !== undefined) yield problemOf('addon-failing', `the add-on ${name} ${failure}`, remedy);
   }
 }

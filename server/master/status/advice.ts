@@ -1,6 +1,6 @@
 /** The commands in a remedy. Each follows "run", and ends at punctuation or at the end of the text. */
 
-import { shellWord } from '../../../base/shell-word.ts';
+import { shell } from '../../../base/shell-word.ts';
 
 const COMMAND = /(?<=\b[Rr]un (?:sudo )?)keelson (?:'[^'\n]*'|\\'|[^,;()\n])+?(?=[,;)]| \(|\.?$|\. )/gm;
 
@@ -22,6 +22,6 @@ export function completeCommands(text: string, { dataDir, connection = [] }: Sel
   return text.replace(COMMAND, (command) => {
     if (command.includes(' --data-dir ')) return command;
     const flags = dataDir !== undefined ? ['--data-dir', dataDir] : CONNECTS.test(command) ? connection : [];
-    return [command, ...flags.map(shellWord)].join(' ');
+    return flags.length === 0 ? command : `${command} ${shell`${flags}`}`;
   });
 }

@@ -1,5 +1,6 @@
 /** The problem of two generations. Its remedy covers the members and the archive that the other one has taken over. */
 
+import { shell } from '../../../base/shell-word.ts';
 import { describeGeneration } from '../state/generation/generation.ts';
 import { nameOf, type Observation } from './observation.ts';
 import { type Problem, problemOf } from './problems.ts';
@@ -16,10 +17,11 @@ export function diagnoseConflict({ generation = 1, otherGenerations = [], member
     const resume = 'if it has served clients or revoked credentials, also resume the masters of this one';
     // `cluster resume` knows the other generation only from the archive.
     const repeat = 'if there is nothing to resume, repeat its revocations on this one';
-    const remove = `if not, and its backup may be deleted, run keelson backup remove --timeline ${timeline}`;
+    const remove = (number: number): string =>
+      `if not, and its backup may be deleted, run ${shell`keelson backup remove --timeline ${number}`}`;
     const steps = [
       ...(other.number < generation ? [] : [resume, ...(timeline === undefined ? [repeat] : [])]),
-      ...(timeline === undefined ? [] : [remove]),
+      ...(timeline === undefined ? [] : [remove(timeline)]),
       ...(splitOff.length === 0 ? [] : [`replace ${splitOff.join(', ')} like a lost master`]),
     ];
     const ifReal = steps.length === 0 ? '' : ` If you abandon the other: ${steps.join('; ')}.`;

@@ -1,5 +1,5 @@
 import { describeEndedNode } from '../../../base/node-life.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { isUnsupported, PREVIOUS_RELEASE } from '../../../base/version.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
@@ -82,7 +82,7 @@ const remedyIfReplaced = ({ members }: Observation): Remedy | undefined =>
       }
     : undefined;
 
-const removalOf = (member: MemberStatus): string => `run keelson cluster remove ${shellWord(nameOf(member))}`;
+const removalOf = (member: MemberStatus): string => `run ${shell`keelson cluster remove ${nameOf(member)}`}`;
 
 const startOrRemove = (kind: 'member-down' | 'learner', member: MemberStatus): Remedy => ({
   actions: ['start', 'remove'],

@@ -6,7 +6,7 @@ import type { WebhookClientConfig } from '../../../apiserver/api/admissionregist
 import type { APIService } from '../../../apiserver/api/apiregistration/api-service.ts';
 import type { ClusterObjects, ServiceName } from '../../../apiserver/api/cluster-objects.ts';
 import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+import { shell } from '../../../base/shell-word.ts';
 import type { Trust } from '../../../kube-client/access.ts';
 import type { NoResponse } from '../../../kube-client/connections.ts';
 import { listAll, listAs, type Read } from '../../../kube-client/list.ts';
@@ -132,13 +132,13 @@ export function* diagnoseExtensions({
     yield problemOf(
       'webhook-blocking',
       `the webhook ${listNames(own.map(({ name }) => name))} blocks ${subject} that it selects: ${reason}`,
-      `start or repair its server; only if it blocks its own repair, and writes may pass unchecked until then, set its failurePolicy to Ignore with kubectl edit ${shellWord(configuration)}`,
+      `start or repair its server; only if it blocks its own repair, and writes may pass unchecked until then, set its failurePolicy to Ignore with ${shell`kubectl edit ${configuration}`}`,
     );
   }
   for (const { name, service, reason } of unavailableApis.filter(hasRoute))
     yield problemOf(
       'api-unavailable',
       `the aggregated API ${name} is unavailable, which also blocks the deletion of namespaces: ${reason}`,
-      `start the Pods of service ${service}; only if it was uninstalled, run kubectl delete apiservice ${shellWord(name)}`,
+      `start the Pods of service ${service}; only if it was uninstalled, run ${shell`kubectl delete apiservice ${name}`}`,
     );
 }

@@ -1,5 +1,6 @@
 import { isatty } from 'node:tty';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { VERSION } from '../../../base/version.ts';
 import type { Given } from '../../../config/flag.ts';
 import { createFailure, EXIT, UsageError } from '../../../config/usage-error.ts';
@@ -81,7 +82,8 @@ function requireSetup({ ledger }: Dependencies): Setup {
   if (setup === undefined)
     throw new UsageError('keelson setup has not set up this machine; see docs/reference/without-setup.md');
   const { role } = setup.choices;
-  if (!setup.isComplete) throw new UsageError(`the setup is unfinished; first repeat sudo keelson setup ${role}`);
+  if (!setup.isComplete)
+    throw new UsageError(`the setup is unfinished; first repeat ${shell`sudo keelson setup ${role}`}`);
   const own = role === 'master' && setup.move === undefined ? readRecord(MASTER) : undefined;
   if (own === undefined || own.address === setup.cluster.address) return setup;
   return { ...setup, cluster: { ...setup.cluster, address: own.address, apiUrls: apiUrlsOf(own) } };

@@ -1,5 +1,6 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import { versionIn } from '../../../base/semantic-version.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import { pending, waitFor } from '../../host/wait.ts';
 import { awaitNode } from '../await-node.ts';
@@ -16,7 +17,7 @@ export async function returnToService(request: Request, print: Print): Promise<v
   await awaitKubelet(name, print);
   if (!(await awaitNode(request, print))) throw createFailure('the check has failed, so a drained node stays cordoned');
   if (!(await uncordon(connectAsKubelet(), name)))
-    print(`It was cordoned before, and stays so until you run kubectl uncordon ${name}.`);
+    print(`It was cordoned before, and stays so until you run ${shell`kubectl uncordon ${name}`}.`);
 }
 
 /**

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { shellWord } from '../../../base/shell-word.ts';
+import { shell } from '../../../base/shell-word.ts';
 import { VERSION } from '../../../base/version.ts';
 import { clientAt, KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { output, readProc, run, start } from '../../kit/process.ts';
@@ -29,7 +29,7 @@ const DRIVERS = { Go: [go, 'drive'], Python: [python, 'test/conformance/test-cli
 const writeScript = (name: string, text: string) => writeFile(at(name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
 
 before(async () => {
-  await writeScript('keelson', `exec ${shellWord(process.execPath)} ${shellWord(KEELSON)} "$@"`);
+  await writeScript('keelson', shell`exec ${process.execPath} ${KEELSON} "$@"`);
   await writeScript('old', `echo "keelson: unknown command '$1'" >&2; exit 2`);
   await writeScript('future', `echo '{"versions": ["v9"], "keelson": "9.0.0"}'`);
   const { writeWheel } = await import(pathToFileURL(resolve('tools/package/wheel.mjs')).href);

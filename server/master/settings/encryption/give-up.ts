@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { counted } from '../../../../base/counted.ts';
 import { printable } from '../../../../base/printable.ts';
-import { shellWord } from '../../../../base/shell-word.ts';
+import { shell } from '../../../../base/shell-word.ts';
 import { programName } from '../../../../config/program-name.ts';
 import { createFailure, UsageError } from '../../../../config/usage-error.ts';
 import { checkRollout, type RolloutIo, retryRollout, withRolloutIo } from '../../rollout/command.ts';
@@ -108,7 +108,7 @@ function describeLoss(loss: Loss, { root, environment }: MasterMachine): string 
     ...(loss.objects.length > 0 ? [alternative] : []),
     ...(loss.seed === undefined ? [] : [REWRITE]),
     ...(namesOf(loss).every((name) => /\/(?:secrets|configmaps)\//.test(name)) ? [] : [CONSEQUENCES]),
-    `${condition} run ${programName(environment)} secrets give-up --confirm ${codeOf(loss)} --data-dir ${shellWord(root)}`,
+    `${condition} run ${programName(environment)} ${shell`secrets give-up --confirm ${codeOf(loss)} --data-dir ${root}`}`,
   ];
   return lines.map(printable).join('\n');
 }

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { type Finding, IDENTITY, kmsNameOf } from '../../../../apiserver/store-check/check-store.ts';
 import { printable } from '../../../../base/printable.ts';
-import { shellWord } from '../../../../base/shell-word.ts';
+import { shell } from '../../../../base/shell-word.ts';
 import { UsageError } from '../../../../config/usage-error.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import type { MasterMachine } from '../../state/directory.ts';
@@ -72,7 +72,7 @@ const lacksKey = ({ fault, encryptedWith }: Finding): boolean =>
 
 /** Returns the warning for unreadable objects that are no obstacle to the master in `root`. */
 export const describeUnreadable = ({ unreadable }: Survey, root: string): string =>
-  `the restored cluster cannot read ${nameObjects(unreadable)}, and lists that include such objects fail; after the start, run keelson check-store --data-dir ${shellWord(root)}`;
+  `the restored cluster cannot read ${nameObjects(unreadable)}, and lists that include such objects fail; after the start, run ${shell`keelson check-store --data-dir ${root}`}`;
 
 /**
  * Deletes the restored objects whose keys are unavailable, and returns values that need none of those keys and still

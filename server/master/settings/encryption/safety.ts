@@ -1,7 +1,7 @@
 /** The checks before a command removes a key. One machine's plugin proves nothing about the KMS. */
 
 import type { WrappedSeed } from '../../../../apiserver/store/encryption/kms-protocol.ts';
-import { shellWord } from '../../../../base/shell-word.ts';
+import { shell } from '../../../../base/shell-word.ts';
 import { programName } from '../../../../config/program-name.ts';
 import { UsageError } from '../../../../config/usage-error.ts';
 import { type RolloutIo, readClusterWhen } from '../../rollout/command.ts';
@@ -32,7 +32,7 @@ export async function checkNewKeys(
   const advice =
     lost.length === 0
       ? 'rewrite the objects first'
-      : `if the KMS is lost for good, run ${programName(machine.environment)} secrets give-up --data-dir ${shellWord(machine.root)}`;
+      : `if the KMS is lost for good, run ${programName(machine.environment)} ${shell`secrets give-up --data-dir ${machine.root}`}`;
   if (worse.length > 0)
     throw new UsageError(`${PROVIDER_CONFIG}: ${nameObjects(worse)} would be unreadable; ${advice}`);
   if (!isForced) return [];

@@ -6,6 +6,7 @@ import { BASELINE_FEATURES } from '../../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../../apiserver/scheme/lists.ts';
 import { minorOf, RELEASES, type Release } from '../../../../apiserver/scheme/releases.ts';
 import { messageOf } from '../../../../base/error-message.ts';
+import { shell } from '../../../../base/shell-word.ts';
 import type { UsageReport } from '../../../../base/usage-report.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { isReport, type UsageGap } from '../../../../kube-client/usage/ask.ts';
@@ -68,7 +69,11 @@ function* checkStep({ state, current }: Settled, target: Release): Iterable<Find
   if (other !== undefined)
     yield blocker('cluster', 'settings', `the masters are still applying ${OPERATION_NAMES[other]}`);
   else if (current.formerRelease !== undefined && current.formerRelease !== target)
-    yield blocker('cluster', 'release', `the last change is unfinished; run keelson upgrade --to ${from} first`);
+    yield blocker(
+      'cluster',
+      'release',
+      `the last change is unfinished; run ${shell`keelson upgrade --to ${from}`} first`,
+    );
 }
 
 async function checkMasters(
@@ -80,7 +85,8 @@ async function checkMasters(
     const { name, clientUrls, report } = master;
     const obstacle = ROLLOUTS.upgrade.findObstacle?.(master, io.sealKey());
     const answer = usage.get(name);
-    if (!(await io.responds(clientUrls))) return `it does not respond; start it, or run keelson cluster remove ${name}`;
+    if (!(await io.responds(clientUrls)))
+      return `it does not respond; start it, or run ${shell`keelson cluster remove ${name}`}`;
     if (obstacle !== undefined) return `it ${obstacle}`;
     if (!report?.releases?.includes(target))
       return `its Keelson cannot serve Kubernetes ${target}; install the version of this command`;
