@@ -37,6 +37,9 @@ export class ArchiveError extends Error {
   }
 }
 
+export const NEEDS_KEY =
+  'a new archive needs a key: create one with "openssl rand -base64 32", and name its file in backup-key-file. To store all data unencrypted, set backup-encryption=false';
+
 /** Reports whether an error concerns one object only, so that another object may serve instead. */
 export function isDamage(error: unknown): error is ArchiveError {
   return error instanceof ArchiveError && ['MISSING', 'DAMAGED', 'FOREIGN'].includes(error.code);

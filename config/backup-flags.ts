@@ -1,5 +1,5 @@
 import { CREDENTIAL_FLAGS, NEW_MEMBER_FLAGS, RESTORE_FLAGS } from './snapshot-flags.ts';
-import { ARCHIVE_SETTINGS } from './table/backup.ts';
+import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS } from './table/backup.ts';
 
 const TIMELINE = { timeline: { type: 'integer', min: 1, help: 'use only this timeline' } } as const;
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'report what would be deleted, and delete nothing' } } as const;
@@ -34,6 +34,7 @@ export const BACKUP_REPAIR_FLAGS = {
 
 export const BACKUP_FOLLOW_FLAGS = {
   ...ARCHIVE_SETTINGS,
+  ...ARCHIVE_ENCRYPTION,
   endpoints: { type: 'list', value: 'URLS', help: 'members of the etcd cluster to back up' },
   ...CREDENTIAL_FLAGS,
   'data-dir': { type: 'directory', help: 'where a copy of the store is kept', default: './keelson-follow' },

@@ -6,7 +6,7 @@ import type { Retention } from '../backup/prune.ts';
 import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
 import { readBytes } from './files.ts';
 import type { Settings } from './settings.ts';
-import type { ARCHIVE_SETTINGS } from './table/backup.ts';
+import type { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
 import type { Flags } from './values.ts';
 
@@ -23,6 +23,8 @@ export interface ArchiveSettings {
   readonly url: string;
   readonly target: { readonly type: 'file'; readonly path: string } | { readonly type: 's3'; readonly s3: S3Settings };
   readonly keys: readonly ArchiveKey[];
+  /** Set for a writer that has no key and has not declined one. It only continues an existing archive. */
+  readonly needsKey?: true;
   /** Archived along with the store if there are keys. */
   readonly certificates?: CertDirectory;
   /** The --etcd-prefix of a master that writes the archive. */
@@ -49,7 +51,12 @@ export function archiveSettings(
 /** Reads the settings of the archive that a member writes. Returns undefined without them. Errors: UsageError. */
 export function backupSettings(settings: Settings, environment: Environment): ArchiveSettings | undefined {
   const named = archiveSettings(settings, environment);
-  const archive = named && settings.mode === 'master' ? { ...named, storePrefix: settings.get('etcd-prefix') } : named;
+  if (named === undefined && !settings.get('backup-encryption'))
+    throw new UsageError('--backup-encryption=false needs --backup-url', 'backup-encryption');
+  const archive = named && {
+    ...forWriting(named, settings),
+    ...(settings.mode === 'master' && { storePrefix: settings.get('etcd-prefix') }),
+  };
   const allMs = settings.get('backup-keep-all');
   const thinning = (['backup-keep-daily', 'backup-keep-monthly'] as const).find((name) => settings.has(name));
   if (allMs === undefined && thinning !== undefined)
@@ -62,6 +69,14 @@ export function backupSettings(settings: Settings, environment: Environment): Ar
   const daily = settings.get('backup-keep-daily');
   const monthly = settings.get('backup-keep-monthly');
   return { ...archive, retention: { allMs, daily, monthly } };
+}
+
+/** Applies --backup-encryption to an archive that will be written. Errors: UsageError. */
+export function forWriting(archive: ArchiveSettings, settings: Flags<typeof ARCHIVE_ENCRYPTION>): ArchiveSettings {
+  const hasKey = archive.keys.length > 0;
+  if (settings.get('backup-encryption')) return hasKey ? archive : { ...archive, needsKey: true };
+  if (!hasKey) return archive;
+  throw new UsageError('--backup-key-file needs --backup-encryption=true', 'backup-encryption');
 }
 
 /** Returns a member's options with the directory whose certificates and keys its archive includes. */

@@ -3,6 +3,7 @@ import { withCertificates } from '../config/backup-options.ts';
 import { memberOptions } from '../config/member/options.ts';
 import type { Notice } from '../config/settings-file.ts';
 import { nodeClock } from '../io/node/clock.ts';
+import { checkFirstArchive } from './archive/new-archive.ts';
 import { startInProcess } from './in-process.ts';
 import { runMember } from './member/run.ts';
 import { createLogger, logNotices } from './process/log.ts';
@@ -18,6 +19,7 @@ export function standalonePlacement(notices: readonly Notice[]): Placement<Servi
     const given = settings.withDefaults({ 'cert-dir': `${options.config.dataDir}-pki` });
     const serving = readInAnyRelease(given);
     await checkMember(options);
+    await checkFirstArchive(options);
     await checkApiServer(serving);
     const logger = createLogger(options.log, { server: options.config.name });
     logNotices(logger, [...notices, ...options.notices]);

@@ -1,6 +1,7 @@
 import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { Pause, sleep } from '../../io/timers.ts';
+import type { ReplicaFollower } from '../../member/apply/replica.ts';
 import type { Member } from '../../member/member.ts';
 import type { EntryWrites } from '../../storage/machine/machine.ts';
 import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
@@ -38,6 +39,10 @@ export interface ArchiverOptions {
   readonly renewals?: { mayWait(writes: EntryWrites): boolean };
   /** If set, the leader prunes the archive. */
   readonly retention?: Retention | undefined;
+  /** Set if the archiver may only continue an archive, because it has no key. */
+  readonly needsKey?: boolean | undefined;
+  /** The member's archiver until now. This one takes over the entries that it has not uploaded. */
+  readonly predecessor?: Archiver | undefined;
   readonly limits?: Partial<ArchiverLimits>;
 }
 
@@ -52,12 +57,15 @@ interface StartedBase {
  * uploads segments and bases; a follower watches, and uploads segments if the leader does not.
  */
 export class Archiver {
+  /** Receives the member's entries. The constructor attaches it. */
+  readonly follower: ReplicaFollower;
   readonly #member: Member;
   readonly #clock: Clock;
   readonly #archive: Archive;
   readonly #logger: Logger;
   readonly #limits: ArchiverLimits;
   readonly #isPaused: () => boolean;
+  readonly #needsKey: boolean;
   readonly #tail: Tail;
   readonly #backlog: Backlog;
   readonly #locator: Locator;
@@ -82,10 +90,9 @@ export class Archiver {
   /** When this member first had an entry that is not archived; undefined if it has none. */
   #behindSinceMs: number | undefined;
 
-  constructor(
-    member: Member,
-    { archive, logger, files, cluster, writer, isPaused, renewals, retention, limits }: ArchiverOptions,
-  ) {
+  constructor(member: Member, options: ArchiverOptions) {
+    const { archive, logger, files, cluster, writer, isPaused, renewals, retention, limits } = options;
+    const { needsKey = false, predecessor } = options;
     const { clock } = member.io;
     this.#member = member;
     this.#clock = clock;
@@ -94,11 +101,12 @@ export class Archiver {
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
     this.#pause = new Pause(clock, this.#closing.signal);
     this.#isPaused = isPaused ?? (() => false);
-    this.#tail = new Tail(this.#mark(0), this.#limits);
+    this.#needsKey = needsKey;
+    this.#tail = predecessor === undefined ? new Tail(this.#mark(0), this.#limits) : predecessor.#tail.clone();
     this.#backlog = new Backlog(this.#limits);
     this.#witness = new Witness(member, this.#limits);
     const waiting = { limits: this.#limits, signal: this.#closing.signal };
-    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, writer, logger, ...waiting });
+    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, writer, needsKey, logger, ...waiting });
     const createJob = (name: string, pauseMs: number, retryMs: number): Job =>
       new Job(name, {
         clock,
@@ -127,7 +135,7 @@ export class Archiver {
     });
     this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
     this.#behindSinceMs = clock.nowMs();
-    member.replica.follow({
+    this.follower = {
       applied: (entry) => {
         const writes = member.machine.lastWrites();
         const nowMs = clock.nowMs();
@@ -142,7 +150,8 @@ export class Archiver {
         this.#tail.reset(this.#mark(this.#tail.last.timeMs));
         this.#wake();
       },
-    });
+    };
+    member.replica.follow(this.follower);
     this.#running = this.#run();
   }
 
@@ -177,6 +186,7 @@ export class Archiver {
       timeline: position?.timeline.number ?? 0,
       timelineId: position?.timeline.id,
       keyId: this.#archive.keyId,
+      lacksKey: this.#needsKey,
       revision: this.#restorable?.at === position ? (this.#restorable?.revision ?? 0) : 0,
       lagMs: this.#behindSinceMs === undefined ? 0 : this.#clock.nowMs() - this.#behindSinceMs,
       tailBytes: this.#tail.sizeBytes,
@@ -188,11 +198,14 @@ export class Archiver {
     };
   }
 
-  /** Uploads the remaining entries, within a deadline, and closes the store. Call it after the member has stopped. */
-  async close(): Promise<void> {
+  /**
+   * Uploads the remaining entries, within a deadline, and closes the store. Call it when no more entries arrive. With
+   * `isReplaced`, a successor uploads them to the same archive.
+   */
+  async close({ isReplaced = false } = {}): Promise<void> {
     this.#closing.abort();
     const done = new AbortController();
-    void this.#running.then(() => this.#flush()).finally(() => done.abort());
+    void this.#running.then(() => (isReplaced ? undefined : this.#flush())).finally(() => done.abort());
     await sleep(this.#clock, this.#limits.closeMs, done.signal);
     if (!done.signal.aborted) this.#logger.warn({}, 'the last entries were not archived before the member stopped');
     this.#archive.store.close();

@@ -2,7 +2,7 @@ import type { Logger } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
-import { ArchiveError } from '../archive-error.ts';
+import { ArchiveError, NEEDS_KEY } from '../archive-error.ts';
 import { isLater } from '../chains.ts';
 import { type Base, parseSegment, rootOf } from '../format/names.ts';
 import { isSameState, type Mark } from '../format/records.ts';
@@ -25,6 +25,7 @@ interface LocatorParts {
   readonly tail: Tail;
   readonly cluster: string | undefined;
   readonly writer: (() => TimelineWriter | undefined) | undefined;
+  readonly needsKey: boolean;
   readonly logger: Logger;
   readonly limits: ArchiverLimits;
   /** Aborts when the archiver closes. */
@@ -98,6 +99,7 @@ export class Locator {
       const position = this.#positionIn(own);
       if (!(await this.#contradicts(await position.refresh(this.#archive)))) return position;
     }
+    if (timelines.length === 0 && this.#parts.needsKey) throw new ArchiveError('KEY', NEEDS_KEY);
     const origin = await originOf(this.#member);
     const parent =
       own ??

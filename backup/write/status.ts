@@ -9,6 +9,8 @@ export interface ArchiverStatus {
   readonly timelineId: string | undefined;
   /** Identifies the key that encrypts; '' for none. */
   readonly keyId: string;
+  /** Whether the archive is unencrypted, although the user has not declined a key or a restore needs one. */
+  readonly lacksKey: boolean;
   /** The newest revision that the member knows to be restorable; 0 for none. */
   readonly revision: number;
   /** The age of the oldest entry that the member does not know to be restorable, less the time that it may wait. */
@@ -51,6 +53,7 @@ export function archiverMetrics(status: ArchiverStatus, requests = noRequests())
     ),
     sample('conflict', status.isConflict, 'Whether another cluster uses the same backup URL.'),
     sample('shared', status.isShared, "Whether this member leads, or finds the leader's uploads in its archive."),
+    sample('key_missing', status.lacksKey, 'Whether the archive has no key, although it needs one.'),
     sample('buffer_bytes', status.tailBytes, 'Memory that holds entries until they are archived.'),
     sample('segments_total', status.segments, 'Log segments that this member uploaded.'),
     sample('bases_total', status.bases, 'Bases that this member uploaded.'),

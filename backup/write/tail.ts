@@ -69,6 +69,18 @@ export class Tail {
     block.last = mark;
   }
 
+  /** Returns an independent tail with the same entries. Only the last block still changes, so the others are shared. */
+  clone(): Tail {
+    const copy = new Tail(this.#start, this.#limits);
+    const last = this.#blocks.at(-1);
+    copy.#blocks = this.#blocks.map((block) => ({
+      ...block,
+      bytes: block === last ? Buffer.from(block.bytes) : block.bytes,
+    }));
+    copy.#sizeBytes = this.#sizeBytes;
+    return copy;
+  }
+
   /** Drops everything, because a snapshot replaced the member's state. */
   reset(start: Mark): void {
     this.#blocks = [];

@@ -28,6 +28,7 @@ export const NO_ARCHIVER: ArchiverStatus = {
   timeline: 0,
   timelineId: undefined,
   keyId: '',
+  lacksKey: false,
   revision: 0,
   lagMs: 0,
   tailBytes: 0,

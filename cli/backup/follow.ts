@@ -11,6 +11,7 @@ import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { every, sleep } from '../../io/timers.ts';
+import { checkNewArchive } from '../../server/archive/new-archive.ts';
 import { openArchive, withArchive } from '../../server/archive/open.ts';
 import { describeDeparture, findLastDeparture } from '../../server/master/backup/departure.ts';
 import { createLogger, type Logger } from '../../server/process/log.ts';
@@ -31,6 +32,7 @@ interface Following {
 export async function follow(settings: FollowSettings): Promise<number> {
   const { connection, dataDir } = settings;
   checkDirectory('data-dir', dataDir);
+  await checkNewArchive(settings.archive);
   const left = await withArchive(settings.archive, findLastDeparture); // a wrong key or bucket fails at once
   const logger = createLogger({ level: 'info', format: 'json', outputs: ['stderr'] }, {});
   if (left !== undefined) logger.warn({}, describeDeparture(left));
@@ -99,6 +101,7 @@ async function copyOnce({ settings, parts, logger, signal }: Following): Promise
     logger,
     cluster,
     isPaused,
+    needsKey: settings.archive.needsKey,
   });
   parts.archiver = archiver;
   const reason = await mirror.run();

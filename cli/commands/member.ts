@@ -8,6 +8,7 @@ import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import type { MemberIo } from '../../member/member-io.ts';
+import { checkFirstArchive } from '../../server/archive/new-archive.ts';
 import { runDeclaredMember } from '../../server/declared-member.ts';
 import { runMember } from '../../server/member/run.ts';
 import { createLogger, logNotices } from '../../server/process/log.ts';
@@ -42,6 +43,7 @@ async function run(
   useDirectory(sources.settings.get('data-dir') || `${sources.settings.get('name')}.etcd`);
   const options = memberOptions(sources.settings);
   await checkMember(options);
+  await checkFirstArchive(options);
   const logger = createLogger(options.log, { member: options.config.name });
   // `keelson up` serves its members' clients with and without TLS on purpose.
   const isKnown = ({ fields }: Notice): boolean => process.env[SUPERVISED] !== undefined && 'client-url' in fields;

@@ -5,7 +5,7 @@ import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import type { Release } from '../../apiserver/scheme/releases.ts';
-import { archiveSettings } from '../../config/backup-options.ts';
+import { backupSettings } from '../../config/backup-options.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
 import { Settings, tableOf } from '../../config/settings.ts';
@@ -78,6 +78,8 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
     freePorts: settings.has('port'),
   };
   const { plan: found, isNew } = await planCluster(request);
+  if (isNew && settings.has('backup-url'))
+    await (await import('../../server/archive/new-archive.ts')).checkNewArchive(backupSettings(settings, process.env));
   const plan = isNew || settings.has(RELEASE_FLAG) ? withRelease(found, settings.get(RELEASE_FLAG), { isNew }) : found;
   if (isNew) await assertPortsFree(plan, isNew);
   checkDirectory('data-dir', dataDir);
@@ -123,7 +125,7 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
 /** Validates the children's flags, so that an error is reported once and not by every process. Errors: UsageError. */
 async function checkPassed(settings: Settings): Promise<void> {
   logLevelOf(settings.get('log-level'));
-  archiveSettings(settings, process.env);
+  backupSettings(settings, process.env);
   // The API server's modules take long to load.
   if (
     !settings.names().some((name) => name in APISERVER_SETTINGS && !(name in ARCHIVE_SETTINGS) && name !== 'log-level')

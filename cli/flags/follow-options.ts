@@ -1,6 +1,6 @@
 import { requiredArchive } from '../../config/backup-command-options.ts';
 import { BACKUP_FOLLOW_FLAGS } from '../../config/backup-flags.ts';
-import type { ArchiveSettings } from '../../config/backup-options.ts';
+import { type ArchiveSettings, forWriting } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
 import { givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
@@ -29,5 +29,5 @@ export function followSettings(given: Given): FollowSettings {
   if (secure !== undefined) throw invalidValue('listen-metrics-urls', secure, 'only http is supported');
   const dataDir = flags.get('data-dir');
   const afterTimeline = flags.get('after-timeline');
-  return { archive: requiredArchive(flags), connection, dataDir, metricsUrls, afterTimeline };
+  return { archive: forWriting(requiredArchive(flags), flags), connection, dataDir, metricsUrls, afterTimeline };
 }

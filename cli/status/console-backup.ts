@@ -2,8 +2,7 @@ import { CONSOLE_LIMITS } from '../../console/limits.ts';
 import type { BackupState } from '../../console/page/contract.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { nodeHost } from '../../server/host/node.ts';
-import { describeBackup } from '../../server/master/status/backup.ts';
-import { diagnoseBackup } from '../../server/master/status/diagnose.ts';
+import { describeBackup, diagnoseBackup } from '../../server/master/status/backup.ts';
 import { observeStore } from '../../server/master/status/gather.ts';
 
 /** Returns what `keelson status` says about the backup, for the console. Errors: ExitError. */

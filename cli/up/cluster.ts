@@ -237,7 +237,7 @@ export class LocalCluster {
     const { dataDir, plan, settings, storePki, environment } = this.#options;
     const client = this.#clientUrl(member);
     const guards = Object.entries(browserGuardFlags({ listen: [client] }));
-    const passed = (['grpc-transport', 'backup-url', 'backup-key-file'] as const).filter((name) => settings.has(name));
+    const passed = settings.names().filter((name) => name === 'grpc-transport' || name.startsWith('backup-'));
     const peer = this.#peerUrl(member);
     const innerPort = this.#options.innerPeerPorts?.[plan.members.indexOf(member)];
     const cluster = plan.members.map((each) => `${each.name}=${this.#peerUrl(each)}`).join(',');

@@ -37,7 +37,14 @@ export interface DeclaredOptions {
 }
 
 const FILE_KEYS = ['initial-cluster', 'restore-to', 'restore-from-timeline', 'recover-at'] as const;
-const BACKUP_KEYS = ['backup-url', 'backup-key-file', 'backup-keep-all', 'backup-keep-daily', 'backup-keep-monthly'];
+const BACKUP_KEYS = [
+  'backup-url',
+  'backup-key-file',
+  'backup-encryption',
+  'backup-keep-all',
+  'backup-keep-daily',
+  'backup-keep-monthly',
+];
 const DEPENDENTS = [
   'declaration-file',
   'backup-settings-file',

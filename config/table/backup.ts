@@ -21,6 +21,19 @@ export const ARCHIVE_SETTINGS = settingsSection(
   },
 );
 
+/** The setting with which the writer of an archive declines a key. */
+export const ARCHIVE_ENCRYPTION = settingsSection(
+  { group: 'Continuous backup', modes: ['member', 'server', 'master', 'up'] },
+  {
+    'backup-encryption': cluster('backup', {
+      type: 'switch',
+      onRestore: 'detached',
+      help: 'false allows a new archive without --backup-key-file, from which masters cannot be restored',
+      default: 'true',
+    }),
+  },
+);
+
 /** How much of the archive the leader keeps, and how often masters prove it. */
 export const RETENTION_SETTINGS = settingsSection(
   { group: 'Continuous backup', modes: ['member', 'server', 'master', 'up'] },

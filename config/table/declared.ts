@@ -30,7 +30,7 @@ export const DECLARED_SETTINGS = settingsSection(
     }),
     'backup-settings-file': machine({
       type: 'file',
-      help: 'YAML file that replaces --backup-url, --backup-key-file and --backup-keep-* while an empty member waits',
+      help: 'YAML file that replaces --backup-url, --backup-key-file, --backup-encryption and --backup-keep-* while an empty member waits',
     }),
     'root-password-file': machine({
       type: 'file',

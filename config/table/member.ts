@@ -2,7 +2,7 @@ import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
 import { DEFAULT_CONFIG_FILE } from '../default-file.ts';
 import { cluster, machine, settingsSection } from '../setting.ts';
-import { ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './backup.ts';
+import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './backup.ts';
 import { DECLARED_SETTINGS } from './declared.ts';
 import { withEtcdCompatibility } from './member-compatibility.ts';
 import { MEMBER_SECURITY } from './member-security.ts';
@@ -312,6 +312,7 @@ export const MEMBER_SETTINGS = withEtcdCompatibility({
   ...DECLARED_SETTINGS,
   ...MEMBER_SECURITY,
   ...ARCHIVE_SETTINGS,
+  ...ARCHIVE_ENCRYPTION,
   ...RETENTION_SETTINGS,
   ...TAKEOVER,
   ...MONITORING,

@@ -70,6 +70,16 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'Nothing is archived while {{ $labels.instance }} is the leader' }
+      - alert: KeelsonBackupUnencrypted
+        expr: max by (job) (keelson_backup_key_missing{job=~"etcd|.+/.*keelson.*"}) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'The archive has no key, so it reveals all data and cannot restore masters' }
+      - alert: KeelsonBackupEnded
+        expr: max by (job) (keelson_master_backup_ended{job=~"etcd|.+/.*keelson.*"}) == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations: { summary: 'The cluster has had no backup since it was restored' }
       - alert: KeelsonMemberLagging
         expr: >-
           keelson_follower_lag_entries{job=~"etcd|.+/.*keelson.*"} > 5000

@@ -76,8 +76,10 @@ backup:
   existingClaim: ""
   # A Secret with variables such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For a role, set serviceAccountName.
   credentialsSecret: ""
-  # A Secret whose entry "key" encrypts the archive. Keep a copy outside the cluster. Default: no encryption.
+  # A Secret whose entry "key" encrypts the archive. Keep a copy outside the cluster.
   keySecret: ""
+  # false allows a new archive without keySecret. Its readers can read all data.
+  encryption: true
   # How long every point stays restorable. With "", nothing is ever deleted.
   keepAll: 7d
   # Before that, the numbers of days and months that keep one point.

@@ -8,6 +8,7 @@ import { clusterOf } from '../../backup/write/member-state.ts';
 import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { sleep } from '../../io/timers.ts';
+import type { ReplicaFollower } from '../../member/apply/replica.ts';
 import { FollowedRange } from '../../member/clients/followed-range.ts';
 import { storeOf } from '../../member/clients/planned-reads.ts';
 import type { Member } from '../../member/member.ts';
@@ -24,6 +25,9 @@ import { Renewals } from './renewals.ts';
 /** How long a changed backup is watched for failures: by the leader at most, by the others at least. */
 const TRIAL_MS = { least: 1_000, most: 15_000 };
 
+/** How often a move checks whether the new archive can be restored. */
+const MOVE_POLL_MS = 200;
+
 /** The machine on which an archiver finds the archive and the certificates. */
 export type ArchiverHost = Pick<Host, 'openArchive' | 'disk' | 'files'>;
 
@@ -32,17 +36,31 @@ interface Dependencies {
   readonly host: ArchiverHost;
 }
 
+/** An archiver with its settings. */
+interface Writer {
+  readonly settings: ArchiveSettings;
+  readonly archiver: Archiver;
+}
+
 /** The continuous backup of a member, whose archive can change while the member runs. */
 export class MemberBackup {
   readonly #member: Member;
   readonly #dependencies: Dependencies;
-  #settings: ArchiveSettings | undefined;
-  #archiver: Archiver | undefined;
+  #current: Writer | undefined;
+  /** The writer of the previous archive. On the leader, it continues until the current archive can be restored. */
+  #former: Writer | undefined;
+  /** Pending from a move until the previous archive has its last object. */
+  #move: Promise<void> | undefined;
 
   constructor(member: Member, settings: ArchiveSettings | undefined, dependencies: Dependencies) {
     this.#member = member;
     this.#dependencies = dependencies;
-    this.#start(settings);
+    this.#current = settings && { settings, archiver: startArchiver(member, settings, dependencies) };
+  }
+
+  /** Whether the member still writes to an archive that it is leaving. */
+  get isMoving(): boolean {
+    return this.#move !== undefined;
   }
 
   get isLeader(): boolean {
@@ -50,7 +68,7 @@ export class MemberBackup {
   }
 
   get settings(): ArchiveSettings | undefined {
-    return this.#settings;
+    return this.#current?.settings;
   }
 
   /** Returns the last of an archive's timelines that a master's cluster wrote, or else the one that it continues. */
@@ -64,7 +82,10 @@ export class MemberBackup {
   }
 
   status(): ArchiverStatus | undefined {
-    return this.#archiver?.status();
+    const status = this.#archiver?.status();
+    // Only an encrypted archive includes the keys without which no master can be restored.
+    const isUseless = this.settings?.certificates?.layout === 'master' && status?.keyId === '';
+    return isUseless ? { ...status, lacksKey: true } : status;
   }
 
   get workingTimeline(): Timeline | undefined {
@@ -77,12 +98,23 @@ export class MemberBackup {
     return this.#archiver.takeBase();
   }
 
-  /** Switches to another archive or to none, and reports whether that is a change. */
+  /** Switches to other settings or to no archive, without leaving out an entry, and reports whether that is a change. */
   async use(settings: ArchiveSettings | undefined): Promise<boolean> {
-    if (isDeepStrictEqual(identityOf(settings), identityOf(this.#settings)) || !this.#member.isRunning) return false;
-    const old = this.#archiver;
-    this.#start(settings);
-    await old?.close();
+    const member = this.#member;
+    if (isDeepStrictEqual(identityOf(settings), identityOf(this.settings)) || !member.isRunning) return false;
+    const before = [this.#former, this.#current].filter((writer) => writer !== undefined);
+    const replaced = settings && before.find((writer) => locationOf(writer.settings) === locationOf(settings));
+    const predecessor = (replaced ?? this.#current)?.archiver;
+    const former = settings && before.findLast((writer) => writer !== replaced && isRestorable(writer));
+    this.#current = settings && {
+      settings,
+      archiver: startArchiver(member, settings, { ...this.#dependencies, predecessor }),
+    };
+    this.#former = former;
+    this.#attach();
+    if (former !== undefined) this.#move ??= this.#finishMove();
+    const ended = before.filter((writer) => writer !== former);
+    await Promise.all(ended.map((writer) => writer.archiver.close({ isReplaced: writer === replaced })));
     return true;
   }
 
@@ -98,38 +130,84 @@ export class MemberBackup {
   }
 
   async metrics(): Promise<readonly MetricSample[]> {
-    return this.#archiver === undefined ? [] : archiverMetrics(this.#archiver.status(), REQUESTS);
+    const status = this.status();
+    return status === undefined ? [] : archiverMetrics(status, REQUESTS);
   }
 
   /** Uploads the last entries. Call it after the member has stopped. */
   async close(): Promise<void> {
-    await this.#archiver?.close();
+    await Promise.all([this.#archiver?.close(), this.#closeFormer()]);
   }
 
-  #start(settings: ArchiveSettings | undefined): void {
-    this.#settings = settings;
-    this.#member.replica.follow(undefined);
-    this.#archiver = settings && startArchiver(this.#member, settings, this.#dependencies);
+  get #archiver(): Archiver | undefined {
+    return this.#current?.archiver;
+  }
+
+  /** Passes the member's entries to the writers. */
+  #attach(): void {
+    const current = this.#archiver?.follower;
+    const former = this.#former?.archiver.follower;
+    this.#member.replica.follow(current && former ? bothFollowers(current, former) : current);
+  }
+
+  async #finishMove(): Promise<void> {
+    const member = this.#member;
+    do {
+      await sleep(member.io.clock, MOVE_POLL_MS);
+      if (!member.isRunning || !member.isLeader || isRestorable(this.#current)) await this.#closeFormer();
+    } while (this.#former !== undefined);
+    this.#move = undefined;
+  }
+
+  async #closeFormer(): Promise<void> {
+    const former = this.#former;
+    if (former === undefined) return;
+    this.#former = undefined;
+    this.#attach();
+    await former.archiver.close();
   }
 }
 
+const isRestorable = (writer: Writer | undefined): boolean => (writer?.archiver.status().revision ?? 0) > 0;
+
+const bothFollowers = (current: ReplicaFollower, former: ReplicaFollower): ReplicaFollower => ({
+  ...current,
+  applied: (entry) => {
+    current.applied(entry);
+    former.applied(entry);
+  },
+  replaced: () => {
+    current.replaced();
+    former.replaced();
+  },
+  memoryBytes: () => (current.memoryBytes?.() ?? 0) + (former.memoryBytes?.() ?? 0),
+});
+
 const identityOf = (settings: ArchiveSettings | undefined): unknown =>
-  settings && [JSON.stringify(settings.target), settings.keys, settings.retention, settings.storePrefix];
+  settings && [
+    JSON.stringify(settings.target),
+    settings.keys,
+    settings.needsKey,
+    settings.retention,
+    settings.storePrefix,
+  ];
 
 /** Returns the place of an archive, without credentials. */
 export function locationOf({ target }: ArchiveSettings): string {
   return target.type === 'file' ? target.path : `${target.s3.bucketUrl}${target.s3.prefix}`;
 }
 
-function startArchiver(member: Member, settings: ArchiveSettings, { logger, host }: Dependencies): Archiver {
-  const { certificates, retention } = settings;
+function startArchiver(
+  member: Member,
+  settings: ArchiveSettings,
+  { logger, host, predecessor }: Dependencies & Pick<ArchiverOptions, 'predecessor'>,
+): Archiver {
+  const { certificates, retention, needsKey } = settings;
   const archive = host.openArchive(settings, { writer: member });
   logger.info({ location: locationOf(settings), encrypted: archive.isEncrypted }, 'continuous backup is on');
-  if (certificates !== undefined && !archive.isEncrypted)
-    logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates, host));
   const own = certificates?.layout === 'master' ? masterOptions(member, settings.storePrefix) : followFork(member);
-  return new Archiver(member, { archive, logger, files, retention, ...own });
+  return new Archiver(member, { archive, logger, files, retention, needsKey, predecessor, ...own });
 }
 
 /** Gives a forced cluster timelines of its own, because the members that it has left may still write to theirs. */

@@ -69,6 +69,12 @@ export function layoutOf(files: Files): CertDirectory['layout'] | undefined {
   return first.startsWith('master/') ? 'master' : 'server';
 }
 
+/** Returns why no master can be restored from an archive whose files have this layout, if that is so. */
+export function findLayoutFault(layout: CertDirectory['layout'] | 'none' | undefined): string | undefined {
+  if (layout === 'master') return undefined;
+  return 'the archive lacks the keys of masters, which only an encrypted one has; keelson backup restore gives the store alone';
+}
+
 /** Checks that writing the files replaces no different ones. Errors: UsageError. */
 export function checkCertificates(files: Files, directory: string, existing: FileReader): void {
   for (const [path, content] of placed(files, directory)) {

@@ -28,7 +28,7 @@ const MAX_REASONS = 10;
 export interface OutsideKnowledge {
   /** The prefix and the keys that the operator would give to the restored API server. */
   readonly given?: Partial<CheckOptions> | undefined;
-  /** The settings of the running masters, which stand in if the archive has none. */
+  /** The settings of the running masters. They make the objects of an archive without keys readable, for browsing. */
   readonly cluster?: ClusterSettings | undefined;
 }
 
@@ -57,7 +57,7 @@ export interface ReadObjects {
 
 /** Decrypts and decodes every Kubernetes object with the settings that a restored master would use. Errors: DiskError. */
 export async function readObjects(values: Pick<BackendValues, 'under'>, known: Knowledge): Promise<ReadObjects> {
-  const { stored, release, isOfMasters, record, settings } = await findStorage(values, known);
+  const { stored, release, isOfMasters, settings } = await findStorage(values, known);
   const { objects, findings } = await checkStore(values.under, stored, decodeOnly);
   const having = (...faults: readonly Fault[]) => findings.filter(({ fault }) => fault && faults.includes(fault));
   const outages = summarize(having('unavailable'), 'cannot be checked while the KMS is unavailable');
@@ -70,7 +70,6 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
   const isDryRun = known.master !== undefined && known.planned !== undefined;
   const unserved = findings.filter(({ problem }) => problem !== 'unreadable');
   const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
-  const lacksKeys = known.files.size === 0 && record?.encrypts === true;
   return {
     stored,
     release,
@@ -86,9 +85,6 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
         ? findings.flatMap(({ key, fault }) => (fault ? `${printable(key)} cannot be read (${fault})` : []))
         : []),
       ...summarize(unserved, 'would not be served'),
-      ...(lacksKeys
-        ? ["the keys of the Secrets are not in the archive: a restore needs a copy of a master's pki/"]
-        : []),
       ...(elsewhere === '' ? [] : [`other stores have ${elsewhere}: drill their archives too`]),
     ],
   };

@@ -16,15 +16,17 @@ import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { indexValues } from '../archive/current-values.ts';
 import { restoreConfig, restoreIo } from '../archive/snapshot-restore.ts';
-import { layoutOf } from '../archiver/certificates.ts';
+import { findLayoutFault, layoutOf } from '../archiver/certificates.ts';
 import { findKeyProblems } from '../archiver/drill-keys.ts';
 import { nodeHost } from '../host/node.ts';
 import type { DrillResult } from '../master/backup/verdict.ts';
 import { type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
 import { findObstacle } from '../master/recovery/obstacle.ts';
+import type { GenerationPlan } from '../master/recovery/plan.ts';
 import type { StoreView } from '../master/recovery/point.ts';
 import { readRecords } from '../master/recovery/point.ts';
-import { findSettingsFault, planForArchive } from '../master/recovery/prepare.ts';
+import { type Planner, planForArchive } from '../master/recovery/prepare.ts';
+import { OTHER_STORES } from '../master/recovery/settings.ts';
 import { pathsOf } from '../master/state/directory.ts';
 import { evidenceIn } from '../master/state/keys/fingerprints.ts';
 import { type OutsideKnowledge, readObjects } from './drill-objects.ts';
@@ -97,12 +99,12 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
       const evidence = evidenceIn(await readRecords(values.under));
       const { revision } = restored.point;
       const planner = { host: nodeHost, archive, timeline, files, scratch: options.directory, given: options.master };
-      const start = await tryStart(
-        { ...values, revision, storeRevision: revision },
-        { ...planner, skipsForecast: options.skipsForecast === true },
-      );
-      const read = await readObjects(values, { ...options, files, planned: start?.plan.settings });
-      return { restored, evidence, keys: values.keys, read, start };
+      const store = { ...values, revision, storeRevision: revision };
+      const planned = await planForArchive(store, { ...planner, skipsForecast: options.skipsForecast === true });
+      const read = await readObjects(values, { ...options, files, planned: planned?.settings });
+      // Unreadable objects fail the drill already, and with more detail.
+      const obstacle = planned && read.problems.length === 0 ? await tryStart(planned, store, planner) : undefined;
+      return { restored, evidence, keys: values.keys, read, start: planned && { plan: planned, obstacle } };
     };
     return restoreRows(member, restoreIo(), { token: 'drill', neededBytes: bytesToRead(plan, base), load });
   };
@@ -111,7 +113,7 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
     warnings.push(`${message}; an earlier base was used`),
   );
   const { index, revision, timeMs } = restored.point;
-  const lostKeys = archive.isEncrypted && read.isOfMasters && layoutOf(files) !== 'master';
+  const layoutFault = read.isOfMasters ? findLayoutFault(layoutOf(files)) : undefined;
   const planned = Object.entries(start?.plan.keys.authorities ?? {}).map(
     ([name, text]) => [`master/${name}`, Buffer.from(text)] as const,
   );
@@ -124,7 +126,7 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
     plan: start && summarizePlan(start.plan),
     problems: [
       ...(keys === restored.keys ? [] : [`the restored store has ${keys} keys, but the cluster had ${restored.keys}`]),
-      ...(lostKeys ? ["the archive lacks the masters' CAs and keys, which keelson server --restore needs"] : []),
+      ...(layoutFault === undefined ? [] : [layoutFault]),
       ...findKeyProblems(new Map([...files, ...planned]), Date.now(), evidence),
       ...(start?.obstacle === undefined ? [] : [`a master would not start: ${start.obstacle}`]),
       ...read.problems,
@@ -136,15 +138,13 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
   return { drill, member, stored: read.stored, release: read.release };
 }
 
-/** Plans the generation of a restored master. Without its command line, what a flag must supply is no obstacle. */
-async function tryStart(store: StoreView, planner: Parameters<typeof planForArchive>[1]) {
-  const plan = await planForArchive(store, planner);
-  if (plan === undefined) return undefined;
-  const { given } = planner;
-  const obstacle = await (given === undefined
-    ? findSettingsFault(plan, planner)
-    : findObstacle(plan, store, { ...planner, pki: pathsOf(given.get('data-dir')).pki }).then(
-        (error) => error?.message,
-      ));
-  return { plan, obstacle };
+/**
+ * Returns why a restored master would not start, by the check of that start. Without its command line, it is taken to
+ * name the other stores, which only a flag can supply.
+ */
+async function tryStart(plan: GenerationPlan, store: StoreView, planner: Planner): Promise<string | undefined> {
+  const { given, host, scratch } = planner;
+  const source = { ...plan.source, flags: plan.source.flags ?? { [OTHER_STORES]: null } };
+  const pki = pathsOf(given?.get('data-dir') ?? scratch).pki;
+  return (await findObstacle({ ...plan, source }, store, { host, scratch, given, pki }))?.message;
 }

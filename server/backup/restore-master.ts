@@ -9,6 +9,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { removeDirectory } from '../../member/start/own-files.ts';
 import { withArchive } from '../archive/open.ts';
 import { progressOf } from '../archive/progress.ts';
+import { findLayoutFault } from '../archiver/certificates.ts';
 import { readTextIfAny, writeText } from '../master/state/checked-files.ts';
 import {
   hasStore,
@@ -19,7 +20,7 @@ import {
 } from '../master/state/directory.ts';
 import { lockedDirectory } from '../process/locked-directory.ts';
 import { type Drill, drillArchive } from './drill.ts';
-import { LACKS_KEYS, restoreReport } from './restore.ts';
+import { restoreReport } from './restore.ts';
 
 /** The command line of a master, and its machine. */
 interface RestoreCommand {
@@ -110,7 +111,8 @@ export async function tryRestore(command: RestoreCommand, directory: string): Pr
   const { source, ...point } = readRequest(command);
   const options = { ...point, directory, master: command.settings, onProgress: progressOf('Restoring') };
   const drill = await withArchive(source, (archive) => drillArchive(archive, options)).catch(renameFlag);
-  if (drill.certificates !== 'master') throw new UsageError(LACKS_KEYS);
+  const fault = findLayoutFault(drill.certificates);
+  if (fault !== undefined) throw new UsageError(`--restore: ${fault}`);
   return drill;
 }
 

@@ -26,7 +26,7 @@ import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { indexValues } from '../archive/current-values.ts';
 import { progressOf, whileWaiting } from '../archive/progress.ts';
 import { restoreConfig } from '../archive/snapshot-restore.ts';
-import { checkCertificates, layoutOf, writeCertificates } from '../archiver/certificates.ts';
+import { checkCertificates, findLayoutFault, layoutOf, writeCertificates } from '../archiver/certificates.ts';
 import type { Host } from '../host/host.ts';
 import { describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
 import { findRunningElsewhere } from '../master/recovery/archive-checks.ts';
@@ -35,9 +35,6 @@ import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
 import { pointData, type Report } from './reports.ts';
-
-export const LACKS_KEYS =
-  '--restore: the archive lacks the keys of masters, which only an encrypted one has; use keelson backup restore';
 
 /** Fills a backend with the restored state. */
 type Fill = (backend: Backend) => Promise<Restored>;
@@ -181,7 +178,8 @@ async function destinationOf(
 ): Promise<Destination> {
   const { member, certDir, snapshotFile } = settings;
   const flags = shell`--name ${member.name} --data-dir ${member.dataDir}`;
-  if (settings.startsMaster === true && layout !== 'master') throw new UsageError(LACKS_KEYS);
+  const fault = settings.startsMaster === true ? findLayoutFault(layout) : undefined;
+  if (fault !== undefined) throw new UsageError(`--restore: ${fault}`);
   if (layout === undefined && certDir !== undefined)
     throw new UsageError('--cert-dir: the archive has no certificates; `keelson server` archives them if it encrypts');
   if (layout === undefined || snapshotFile !== undefined)

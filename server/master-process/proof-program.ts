@@ -14,8 +14,6 @@ import { PROOF_LIMITS } from '../master/backup/limits.ts';
 import type { ProofAssignment } from '../master/backup/reconcilers.ts';
 import type { Verdict } from '../master/backup/records.ts';
 import { evaluateDrill } from '../master/backup/verdict.ts';
-import { pathsOf } from '../master/state/directory.ts';
-import { readCopy } from '../master/state/settings/copy.ts';
 import { attachToParent } from '../process/part-process.ts';
 import { noteFinished } from '../process/started.ts';
 
@@ -37,13 +35,11 @@ export function main(): void {
 }
 
 async function prove({ settings, root, directory, goal }: ProofAssignment): Promise<Verdict> {
-  const archive = openArchive(requiredArchive(Settings.fromJSON(settings)), { attempts: S3_LIMITS.commandAttempts });
-  const options = {
-    timeline: goal.timeline,
-    directory,
-    skipsForecast: true,
-    cluster: readCopy(pathsOf(root))?.settings,
-  };
+  const named = requiredArchive(Settings.fromJSON(settings));
+  if (named.target.type === 'file' && `${named.target.path}/`.startsWith(`${root}/`))
+    return { ok: false, isDamage: false, problem: `the archive is inside ${root}, and is lost with that directory` };
+  const archive = openArchive(named, { attempts: S3_LIMITS.commandAttempts });
+  const options = { timeline: goal.timeline, directory, skipsForecast: true };
   // An operator who sees the proof may discard the earlier keys.
   return evaluateDrill(drillArchive(archive.withFirstKey(), { ...options, target: { type: 'latest' } }), goal);
 }

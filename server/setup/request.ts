@@ -27,7 +27,7 @@ export interface RequestSources {
 type SetupFlags = Flags<typeof SETUP_MASTER_FLAGS>;
 
 /** The settings that setup chooses, or that would start the master in another way. */
-const RESERVED = /^(?:init|token|data-dir|config-file|backup-key-file|adopt)$/;
+const RESERVED = /^(?:init|token|data-dir|config-file|backup-key-file|backup-encryption|adopt)$/;
 const NODE_NAME = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
 
 /** The first flag of a row needs one of the others. */

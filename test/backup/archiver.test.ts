@@ -12,6 +12,7 @@ import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
@@ -292,6 +293,65 @@ test('an idle master uploads within the time for which a restore watches', async
     skippedMs += CLOCK_LIMITS.masterHeartbeatMs;
     await until(() => backup.status()?.segments !== before);
   }
+});
+
+/** Runs a member's backup on archives in memory, which are named by their paths. */
+async function changingBackup(t: TestContext, first: Partial<ArchiveSettings> = {}) {
+  const cluster = await runningCluster(1);
+  const member = cluster.member('m1');
+  const stores = { a: new FlakyStore(), b: new FlakyStore() };
+  const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet, fatal: quiet };
+  const at = (path: 'a' | 'b', more = {}) =>
+    ({ url: path, target: { type: 'file', path }, keys: [], ...more }) as const;
+  const host = { ...nodeHost, openArchive: ({ url }: ArchiveSettings) => archiveOn(stores[url as 'a' | 'b']) };
+  const backup = new MemberBackup(member, at('a', first), { logger, host });
+  t.after(() => backup.close());
+  return {
+    stores,
+    backup,
+    at,
+    put: async (value: string) => (await cluster.client('m1').put(putOf('k', value))).header?.revision ?? 0,
+    archived: () => until(() => backup.status()?.revision === member.machine.revision && !backup.isMoving),
+    valueAt: async (path: 'a' | 'b', revision: number) =>
+      keysOf((await stateAt(archiveOn(stores[path]), { type: 'revision', revision })).machine),
+  };
+}
+
+test('a change of the settings leaves no revision out, even one that waits for the archive', async (t) => {
+  const { stores, backup, at, put, archived, valueAt } = await changingBackup(t);
+  await archived();
+  stores.a.isDown = true;
+  const waiting = await put('1');
+  await backup.use(at('a', { retention: { allMs: 86_400_000, daily: 1, monthly: 1 } }));
+  await put('2');
+  stores.a.isDown = false;
+  await archived();
+  assert.equal(await valueAt('a', waiting), 'k=1');
+
+  // The old archive continues while the new one fails, whether the move is reverted or completed.
+  stores.b.isDown = true;
+  for (const end of ['a', 'b'] as const) {
+    await backup.use(at('b'));
+    const during = await put(end);
+    await put('later');
+    stores.b.isDown = end === 'a';
+    await backup.use(at(end));
+    await archived();
+    assert.equal(await valueAt('a', during), `k=${end}`);
+  }
+});
+
+test('without a key, an archive is continued but not begun', async (t) => {
+  const { stores, backup, at, put, archived, valueAt } = await changingBackup(t, { needsKey: true });
+  await assert.rejects(backup.watchForFailure(), /a new archive needs a key/);
+  assert.equal(stores.a.objects.size, 0);
+  await backup.use(at('a'));
+  await archived();
+  assert.equal(backup.status()?.lacksKey, false);
+  await backup.use(at('a', { needsKey: true }));
+  const revision = await put('1');
+  await archived();
+  assert.deepEqual([await valueAt('a', revision), backup.status()?.lacksKey], ['k=1', true]);
 });
 
 test('an idle archiver waits for an entry or a request, and not for its next look', async (t) => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -52,6 +53,27 @@ test('retention is opt-in, and a setting without effect or with a harmful readin
   assert.throws(() => read({ ...url, 'backup-keep-all': '0s' }), UsageError);
   assert.throws(() => read({ ...url, 'backup-keep-daily': '3' }), /needs --backup-keep-all/);
   assert.throws(() => read({ 'backup-keep-all': '1d' }), /needs --backup-url/);
+});
+
+test('no command begins an archive without a key, unless that is declined', async () => {
+  const url = `--backup-url=file://${folder.path}/new-archive`;
+  const directory = `--data-dir=${folder.path}/new-data`;
+  const [client, peer, api] = await freePorts(3);
+  const store = [`--listen-client-urls=http://127.0.0.1:${client}`, `--listen-peer-urls=http://127.0.0.1:${peer}`];
+  for (const command of [
+    ['member', ...store, `--advertise-client-urls=http://127.0.0.1:${client}`],
+    ['server', ...store, `--advertise-client-urls=http://127.0.0.1:${client}`, `--secure-port=${api}`],
+    ['server', '--init', '--advertise-address=127.0.0.1'],
+    ['up', '--port=0'],
+    ['backup', 'follow', `--endpoints=http://127.0.0.1:${client}`],
+  ]) {
+    const { code, stderr } = await run(process.execPath, [KEELSON, ...command, url, directory]);
+    assert.deepEqual([code, /^keelson: a new archive needs a key/.test(stderr)], [2, true], `${command}: ${stderr}`);
+    assert.deepEqual([existsSync(`${folder.path}/new-archive`), existsSync(`${folder.path}/new-data`)], [false, false]);
+  }
+  const read = (given: Record<string, string>) => backupSettings(Settings.of('member', given), {})?.needsKey;
+  assert.equal(read({ 'backup-url': 'file:///a', 'backup-encryption': 'false' }), undefined);
+  assert.throws(() => read({ 'backup-encryption': 'false' }), /needs --backup-url/);
 });
 
 test('a timeline is removed, unless it is the only one or still grows', async (t) => {

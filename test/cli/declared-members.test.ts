@@ -53,7 +53,7 @@ test('a corrected archive reaches a member that waits, which then writes to it',
   const member = launch(first, [first], '--declared-members', `--backup-settings-file=${file}`);
   await member.waitFor(/the archive cannot be read/, WAIT.timeoutMs);
   mkdirSync(archive);
-  writeFileSync(file, `backup-url: file://${archive}`);
+  writeFileSync(file, `backup-url: file://${archive}\nbackup-encryption: false`);
   await untilHealthy(first.clientUrl, member);
   await eventually('an archive', () => readdirSync(archive).length > 0, WAIT);
 });

@@ -23,7 +23,15 @@ async function story(t: TestContext) {
   const kv = connectKvClient({ endpoints: etcd.clientUrls });
   const archive = archiveOn(new FileStore(path('archive')));
   const url = `--backup-url=file://${path('archive')}`;
-  const args = [KEELSON, 'backup', 'follow', url, `--endpoints=${etcd.clientUrls}`, `--data-dir=${path('copy')}`];
+  const args = [
+    KEELSON,
+    'backup',
+    'follow',
+    url,
+    '--backup-encryption=false',
+    `--endpoints=${etcd.clientUrls}`,
+    `--data-dir=${path('copy')}`,
+  ];
   let follower: Running | undefined;
   t.after(async () => {
     await Promise.all([follower?.stop('SIGKILL'), kv.close()]);

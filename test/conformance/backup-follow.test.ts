@@ -28,7 +28,15 @@ test('backup follow gives a real etcd an archive in which every revision equals 
   });
   const url = `--backup-url=file://${join(folder.path, 'archive')}`;
   const archive = archiveOn(new FileStore(join(folder.path, 'archive')));
-  const args = [KEELSON, 'backup', 'follow', url, `--endpoints=${etcd.clientUrls}`, `--data-dir=${folder.path}/copy`];
+  const args = [
+    KEELSON,
+    'backup',
+    'follow',
+    url,
+    '--backup-encryption=false',
+    `--endpoints=${etcd.clientUrls}`,
+    `--data-dir=${folder.path}/copy`,
+  ];
   /** Waits until the archive has etcd's revision, and returns that. */
   const archived = async (): Promise<number> => {
     const revision = (await kv.range(ALL)).header?.revision ?? 0;

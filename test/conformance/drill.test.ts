@@ -198,6 +198,6 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
     await mkdir(files);
     const { code, stdout } = await keelson(...drill, `--at=${revision}`, '--timeline=1');
     assert.equal(code, 1);
-    assert.match(stdout, /lacks the masters' CAs and keys/);
+    assert.match(stdout, /lacks the keys of masters/);
   });
 });

@@ -78,6 +78,7 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
     folder = await temporaryFolder();
     await writeFile(at('exhaust.cjs'), EXHAUST);
     await writeFile(at('policy.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n');
+    await writeFile(at('key'), 'ab'.repeat(32));
     const env = { NODE_OPTIONS: `--max-old-space-size=192 --require=${at('exhaust.cjs')}` };
     // The path is too long for a Unix socket.
     master = await Machine.onLoopback(at('m'.repeat(120)), { host: IN_OWN_GROUP, env });
@@ -85,6 +86,7 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
       ...['server', '--init', '--secure-port=0', '--max-concurrent-streams=2', '--shutdown-delay-duration=3s'],
       ...[
         `--backup-url=file://${at('archive')}`,
+        `--backup-key-file=${at('key')}`,
         `--audit-policy-file=${at('policy.yaml')}`,
         `--audit-log-path=${at('audit')}`,
       ],

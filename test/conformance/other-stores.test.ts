@@ -26,8 +26,12 @@ test('Pods on a second Keelson and Events on etcd: workloads run, and status and
     running.push(store);
     return String(store.clientUrls);
   };
-  const main = await urlOf(startKeelson(at('main'), 1, [`--backup-url=file://${at('main-archive')}`]));
-  const pods = await urlOf(startKeelson(at('pods'), 1, [`--backup-url=file://${at('pods-archive')}`]));
+  const main = await urlOf(
+    startKeelson(at('main'), 1, [`--backup-url=file://${at('main-archive')}`, '--backup-encryption=false']),
+  );
+  const pods = await urlOf(
+    startKeelson(at('pods'), 1, [`--backup-url=file://${at('pods-archive')}`, '--backup-encryption=false']),
+  );
   const events = await urlOf(startRealEtcd(at('events')));
   const [port] = await freePorts(1);
   const server = start(process.execPath, [

@@ -13,7 +13,7 @@ import { proofMetrics } from '../../server/master/backup/reconcilers.ts';
 import { reconcilerMetrics } from '../../server/master/reconciler/reconciler.ts';
 import { CONFLICTS_METRIC } from '../../server/master/run/generation.ts';
 import { partMetrics } from '../../server/master/run/part-metrics.ts';
-import { PROBLEMS_METRIC } from '../../server/master/settings/reconcilers.ts';
+import { LOST_ARCHIVE_METRIC, PROBLEMS_METRIC } from '../../server/master/settings/reconcilers.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
 import { collectMasterMetrics } from '../../server/master/status/metrics.ts';
 import { metricsText } from '../../server/member/metrics.ts';
@@ -90,6 +90,7 @@ async function collectOfMaster(cluster: Cluster, directory: string): Promise<str
     ...reconcilerMetrics([{ name: 'files', failures: 0 }]),
     ...proofMetrics({ isProven: true, last: { ageMs: 0, tookMs: 0 } }),
     { ...PROBLEMS_METRIC, value: 0 },
+    { ...LOST_ARCHIVE_METRIC, value: 0 },
     { ...CONFLICTS_METRIC, value: 0 },
   ]);
 }

@@ -48,6 +48,12 @@ const HEALTHY: Observation = {
   notChecked: [{ ...gap, failed: false }],
 };
 
+const WITHOUT_BACKUP: Observation = {
+  ...HEALTHY,
+  backup: undefined,
+  members: HEALTHY.members.map((each) => ({ ...each, backup: undefined })),
+};
+
 const member = (change: Partial<MemberStatus>, name = 'm2'): Partial<Observation> => ({
   members: HEALTHY.members.map((each) => (each.name === name ? { ...each, ...change } : each)),
 });
@@ -89,6 +95,14 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [member({ keelsonVersion: '1.1.0' }), 'mixed-versions', '1.0.0 and 1.1.0'],
   [member({ backup: { ...backup, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
   [member({ backup: { ...backup, conflict: true } }), 'backup-failing', 'm2 shares its archive'],
+  [member({ backup: { ...backup, keyMissing: true } }), 'backup-unencrypted', 'cannot restore the cluster'],
+  [member({ backup: { ...backup, keyMissing: true }, certificate: undefined }), 'backup-unencrypted', 'can read all'],
+  [{ ...WITHOUT_BACKUP, lostArchive: true }, 'backup-ended', 'no backup since it was restored'],
+  [
+    { otherStores: [{ resources: ['pods'], endpoints: [], status: WITHOUT_BACKUP }] },
+    'backup-missing',
+    'the store for pods has no backup',
+  ],
   [member({ backup: { ...backup, shared: false } }), 'backup-unshared', 'm2 does not see what the leader'],
   [member({ backup: { ...backup, shared: false, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
   [member({ backup: undefined }), 'backup-missing', 'm2 has no backup'],

@@ -14,7 +14,7 @@ import { sleep } from '../../../io/timers.ts';
 import { serveBases } from '../../../server/master/backup/bases.ts';
 import { Prover } from '../../../server/master/backup/prover.ts';
 import { type DrillResult, evaluateDrill } from '../../../server/master/backup/verdict.ts';
-import { diagnoseBackup } from '../../../server/master/status/diagnose.ts';
+import { diagnoseBackup } from '../../../server/master/status/backup.ts';
 import type { ActiveRun } from '../sim-member.ts';
 import { LIMITS } from './guest.ts';
 

@@ -30,6 +30,10 @@ auto-compaction-mode: {{ .Values.compaction.mode }}
 auto-compaction-retention: {{ include "keelson.text" .Values.compaction.retention | quote }}
 backup-url: {{ quote $archive }}
 backup-key-file: "{{ if $backup.keySecret }}/etc/keelson/backup/key{{ end }}"
+{{- /* Members of 0.7.0 reject this name in backup.yaml, even without a value. */}}
+{{- if and $archive (eq (toString $backup.encryption) "false") }}
+backup-encryption: "false"
+{{- end }}
 {{- $prunes := and $archive $backup.keepAll }}
 backup-keep-all: "{{ if $prunes }}{{ $backup.keepAll }}{{ end }}"
 backup-keep-daily: "{{ if $prunes }}{{ int $backup.keepDaily }}{{ end }}"

@@ -5,7 +5,7 @@
 {{- end }}
 
 {{- $own := include "keelson.ownFlags" . | fromYaml }}
-{{- $declared := list "initial-cluster" "initial-cluster-state" "restore-to" "restore-from-timeline" "recover-at" "config-file" "wal-dir" }}
+{{- $declared := list "initial-cluster" "initial-cluster-state" "restore-to" "restore-from-timeline" "recover-at" "config-file" "wal-dir" "backup-encryption" }}
 {{- range $flag, $_ := .Values.settings }}
   {{- if or (hasKey $own $flag) (has $flag $declared) }}
     {{- fail (printf "settings.%s: the chart manages this flag" $flag) }}
@@ -30,6 +30,16 @@
     {{- fail "set only one of backup.url and backup.existingClaim" }}
   {{- else if and (not .url) (not .existingClaim) (or .keySecret .credentialsSecret $.Values.restore.to) }}
     {{- fail "restore.to and the backup's Secrets need backup.url or backup.existingClaim" }}
+  {{- else if eq (toString .encryption) "false" }}
+    {{- if .keySecret }}
+      {{- fail "backup.keySecret needs backup.encryption=true" }}
+    {{- end }}
+  {{- else if and (or .url .existingClaim) (not .keySecret) (not $.Values.restore.to) }}
+    {{- /* An installed release may continue its unencrypted archive. */}}
+    {{- $pod := dig "spec" "template" "spec" dict (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) | toJson }}
+    {{- if not (contains (printf "--backup-url=%s" (get $own "backup-url") | toJson) $pod) }}
+      {{- fail "a new archive needs a key: set backup.keySecret. To store all data unencrypted, set backup.encryption=false" }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- if and .Values.restore.fromTimeline (not .Values.restore.to) }}

@@ -65,7 +65,8 @@ export class FormerArchives implements Reconciler {
     await this.#save();
     const due = this.#former.filter(({ knowsOff }) => knowsOff !== true || urlIn(values) !== '');
     const newest = due.at(-1);
-    if (newest === undefined) return;
+    // A later upload would void the note.
+    if (newest === undefined || this.#member.backup.isMoving) return;
     const pauseMs = Math.min(LIMITS.mostRetryMs, LIMITS.retryShare * (clock.wallMs() - newest.leftMs));
     if (clock.nowMs() - this.#triedAtMs < pauseMs) return;
     // The copy of a master that has been down may name an archive that the cluster has left in turn.

@@ -116,6 +116,7 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
       // No other master has to learn the newest key, so it encrypts without another restart.
       keys: (source.kind === 'recovery' && nextKeys(settings)) || settings.keys,
       unchecked: listUnchecked(known, evidence),
+      lostArchive: (source.kind === 'restore' && 'backup-url' in known.newest.values) || known.newest.lostArchive,
     },
     warnings: [...evidence.warnings, ...missingKeys, ...warnings],
   };

@@ -1,6 +1,8 @@
+import { backupSettings } from '../../../config/backup-options.ts';
 import type { LogOptions } from '../../../config/member/log-options.ts';
 import type { Notice } from '../../../config/settings-file.ts';
 import { EXIT } from '../../../config/usage-error.ts';
+import { checkNewArchive } from '../../archive/new-archive.ts';
 import type { Components } from '../../components.ts';
 import type { Host } from '../../host/host.ts';
 import { withTimeout } from '../../host/wait.ts';
@@ -54,6 +56,9 @@ export function masterPlacement({ host, runtime, notices, exitsWhenReady = false
     // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
     const { log } = runtime.memberOptions(settings.without(URL_SETTINGS));
     const machine = machineAt(host, settings.get('data-dir'));
+    // A joining master gets the key from its cluster, and a restore checks the archive itself.
+    if (!machine.files.exists(machine.record) && !settings.has('join') && !settings.has('restore'))
+      await checkNewArchive(settings.has('backup-url') ? backupSettings(settings, host.environment) : undefined, host);
     const opened = await openDirectory(
       { settings, machine },
       { components, runtime, loggerOf: (base) => runtime.createLogger(log, base) },

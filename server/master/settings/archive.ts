@@ -2,13 +2,14 @@ import { parseKeyFile } from '../../../backup/format/keys.ts';
 import { utf8Bytes } from '../../../base/bytes.ts';
 import { requiredArchive } from '../../../config/backup-command-options.ts';
 import type { ArchiveSettings } from '../../../config/backup-options.ts';
-import { ARCHIVE_SETTINGS } from '../../../config/table/backup.ts';
+import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { parseFlags } from '../../../config/values.ts';
 import { pick, textIn, type Values } from '../state/settings/values.ts';
 
 /** Returns the values that name the archive and its keys. */
-export const archiveValuesOf = (values: Values): Values => pick(values, (name) => name in ARCHIVE_SETTINGS);
+export const archiveValuesOf = (values: Values): Values =>
+  pick(values, (name) => name in ARCHIVE_SETTINGS || name in ARCHIVE_ENCRYPTION);
 
 /** Returns the archive in a cluster's settings. Errors: UsageError. */
 export function archiveIn(values: Values): ArchiveSettings {

@@ -68,6 +68,7 @@ async function tryChange(
     ...current,
     values: applyChanges(current.values, changes),
     pinned: [...new Set([...current.pinned, ...names])],
+    lostArchive: 'backup-url' in changes ? undefined : current.lostArchive,
   };
   await options.validate?.(next);
   const lost = (PROVIDER_CONFIG in changes && (await options.checkKeys?.(current, next))) || [];

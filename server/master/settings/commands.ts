@@ -1,8 +1,10 @@
 import { encryptionSettings } from '../../../config/apiserver/encryption-options.ts';
+import { backupSettings } from '../../../config/backup-options.ts';
 import { rowOf } from '../../../config/setting.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { suggestion } from '../../../config/suggest.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import { checkNewArchive } from '../../archive/new-archive.ts';
 import { type RolloutIo, withRolloutIo } from '../rollout/command.ts';
 import { runAudited } from '../state/audit/queue.ts';
 import type { MasterMachine } from '../state/directory.ts';
@@ -50,8 +52,11 @@ export async function setSettings(
     throw new UsageError(
       `${large} is larger than ${SETTINGS_LIMITS.valueBytes / 1024} KiB; give it to each master as a flag`,
     );
-  const validate = (settings: ClusterSettings): Promise<void> =>
-    trySettings(settings, { machine, given, read: () => undefined });
+  const validate = async (settings: ClusterSettings): Promise<void> => {
+    const read = (resolved: Settings) => backupSettings(resolved, machine.environment);
+    const archive = await trySettings(settings, { machine, given, read });
+    if (given.has('backup-url')) await checkNewArchive(archive, machine);
+  };
   const change = (): Promise<void> =>
     withChangeIo(machine, options.print, (io) =>
       changeSettings(io, changes, {

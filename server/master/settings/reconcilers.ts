@@ -85,6 +85,7 @@ export function settingsReconcilers(
   const reconciler = new SettingsReconciler(host, start);
   let state: SettingsState | undefined;
   member.addMetrics(() => [{ ...PROBLEMS_METRIC, value: state === undefined ? 0 : problemsOf(state).length }]);
+  member.addMetrics(() => [{ ...LOST_ARCHIVE_METRIC, value: Number(state?.record?.lostArchive === true) }]);
   const follow = async (): Promise<unknown> => {
     state = await reconciler.reconcile();
     await local.noteCommon(state);
@@ -116,16 +117,11 @@ async function useSettings(
   settings: ClusterSettings,
   { local, member }: Dependencies,
 ): Promise<boolean> {
-  const { machine, logger, leaves } = master;
+  const { machine, leaves } = master;
   master.settings = await local.resolve(settings);
   master.leaves = leavesOf(master);
   if (!isDeepStrictEqual(leaves, master.leaves)) await ensureLeaves(master.leaves, machine);
   const archive = backupSettings(master.settings, machine.environment);
-  if (archive !== undefined && master.settings.get('secrets-encryption'))
-    logger.warn(
-      {},
-      `a restore needs ${archive.keys.length > 0 ? 'the file of --backup-key-file' : `${machine.pki}, which has the keys of the Secrets`}; keep a copy apart from the masters and the archive`,
-    );
   return member.backup.use(archive && { ...archive, certificates: { layout: 'master', path: machine.pki } });
 }
 
@@ -133,5 +129,12 @@ async function useSettings(
 export const PROBLEMS_METRIC = {
   name: 'keelson_master_settings_problems',
   help: "Differences between the masters' settings and the cluster's.",
+  type: 'gauge',
+} as const;
+
+/** The metric behind the alert on a backup that a restore has ended. */
+export const LOST_ARCHIVE_METRIC = {
+  name: 'keelson_master_backup_ended',
+  help: 'Whether a restore has ended the backup, which was neither turned on again nor given up.',
   type: 'gauge',
 } as const;

@@ -5,7 +5,7 @@ import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
 import { diagnoseAddons } from './addons.ts';
 import { commandsIn, completeCommands, type Selection } from './advice.ts';
-import { describeProof, findUnshared } from './backup.ts';
+import { diagnoseBackup } from './backup.ts';
 import { diagnoseConflict, hasConflict } from './conflict.ts';
 import { diagnoseExtensions } from './extensions.ts';
 import { diagnoseKeys } from './keys.ts';
@@ -205,38 +205,6 @@ function* diagnoseMaster(
   const state = expiresMs === 0 ? 'is unreadable' : `is valid only until ${certificate.expires.slice(0, 10)}`;
   if (expiresMs - nowMs < STATUS_LIMITS.certificateMs)
     yield problemOf('certificate', `${certificate.name} of ${name} ${state}`);
-}
-
-/** Yields the problems of the backup. */
-export function* diagnoseBackup({
-  members,
-  backup: ofLeader,
-  otherGenerations = [],
-}: Pick<Observation, 'members' | 'backup' | 'otherGenerations'>): Iterable<Problem> {
-  if (members.every(({ backup }) => backup === undefined)) return;
-  for (const { name, backup, keelsonVersion } of members) {
-    if (backup?.conflict && hasConflict({ otherGenerations })) continue;
-    if (backup?.conflict)
-      yield problemOf(
-        'backup-failing',
-        `${name} shares its archive with another cluster`,
-        'if you have just stopped the other cluster, wait: it counts for ten minutes after its last write. If this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find a later timeline of a copy or of replaced masters, run keelson backup list, and delete that timeline (docs/reference/archive.md#timelines)',
-      );
-    else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
-    else if (backup === undefined && keelsonVersion !== undefined)
-      yield problemOf('backup-missing', `${name} has no backup, so nothing is archived whenever it leads`);
-  }
-  for (const { name } of findUnshared(members, ofLeader))
-    yield problemOf(
-      'backup-unshared',
-      `${name} does not see what the leader has archived, so they may not share the archive`,
-    );
-  if (ofLeader?.broken) yield problemOf('backup-broken', 'an object that a restore needs is missing or damaged');
-  else if (ofLeader?.revision === 0) yield problemOf('backup-stale', 'nothing is archived yet');
-  else if (ofLeader !== undefined && ofLeader.lagSeconds > STATUS_LIMITS.backupLagSeconds)
-    yield problemOf('backup-stale', `the archive lacks the last ${Math.round(ofLeader.lagSeconds)} s`);
-  else if (ofLeader?.proof?.proven === false)
-    yield problemOf('backup-unproven', `the backup is not proven: ${describeProof(ofLeader.proof)}`);
 }
 
 function* diagnoseApiServers({ apiServers, controllers, missingRoutes = [] }: Observation): Iterable<Problem> {

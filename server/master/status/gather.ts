@@ -229,6 +229,7 @@ function describeRollouts(state: ClusterState): Partial<Observation> {
     adoption: adoption?.stage,
     kubernetes: releaseStateOf(settings.record),
     settingsProblems: problemsOf(settings),
+    ...(settings.record?.lostArchive && { lostArchive: true }),
     ...(failing.length > 0 && { reconcilerErrors: Object.fromEntries(failing) }),
   };
 }

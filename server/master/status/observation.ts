@@ -29,6 +29,8 @@ export interface Observation {
   readonly unreadable?: UnreadableReport | undefined;
   /** The backup status that the leader reports. Absent without continuous backup or without a leader. */
   readonly backup?: BackupStatus | undefined;
+  /** Set if a restore has ended the masters' backup, and it was neither turned on again nor given up. */
+  readonly lostArchive?: true;
   readonly controllers?: ControllersStatus | undefined;
   /** This and the next three are absent if they were not checked. */
   readonly nodes?: NodesStatus | undefined;
@@ -190,6 +192,8 @@ export interface BackupStatus {
   readonly broken?: boolean;
   /** Whether the member leads, or finds the leader's uploads in its archive. */
   readonly shared?: boolean;
+  /** Whether the archive is unencrypted, although it needs a key. */
+  readonly keyMissing?: boolean;
   /** Absent if the member schedules no proofs. */
   readonly proof?: ProofObservation | undefined;
 }

@@ -73,6 +73,16 @@ export const PROBLEMS = {
       'give all members the same --backup-url; for a directory, mount the same file system there on each, including the leader (docs/backup/continuous.md)',
   },
   'backup-missing': { alert: 'KeelsonBackupMissing', remedy: 'give every member a --backup-url' },
+  'backup-unencrypted': {
+    alert: 'KeelsonBackupUnencrypted',
+    remedy:
+      'create a key with "openssl rand -base64 32 > backup.key", and restart each member with --backup-key-file=backup.key and a new --backup-url; to keep the archive unencrypted, restart each with --backup-encryption=false',
+  },
+  'backup-ended': {
+    alert: 'KeelsonBackupEnded',
+    remedy:
+      'to turn it on again, run keelson config set backup-url=URL backup-key-file=FILE; to continue without one, run keelson config unset backup-url',
+  },
   'apiserver-down': {
     alert: 'ApiServerDown',
     remedy: 'check that it runs and that its port is open, and read its log',

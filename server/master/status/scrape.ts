@@ -88,6 +88,7 @@ function parseBackup(text: string): BackupStatus | undefined {
     conflict: read('conflict') === 1,
     broken: read('broken') === 1,
     shared: shared === 1,
+    keyMissing: read('key_missing') === 1,
     proof: proven === undefined ? undefined : { proven: proven === 1, ageSeconds: read('proof_age_seconds') },
   };
 }

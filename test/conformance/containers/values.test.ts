@@ -33,6 +33,9 @@ const REJECTED: readonly (readonly [values: string, message: RegExp])[] = [
   ['tls: {peer: {enabled: false}}', /'enabled' not allowed/],
   ['backup: {url: "file:///tmp"}', /backup\/url/],
   ['backup: {url: "s3://a", existingClaim: b}', /only one of/],
+  ['backup: {url: "s3://a"}', /a new archive needs a key/],
+  ['backup: {existingClaim: a}', /a new archive needs a key/],
+  ['backup: {url: "s3://a", keySecret: b, encryption: false}', /needs backup.encryption=true/],
   ['restore: {to: latest}', /need backup.url/],
   ['{backup: {url: "s3://a"}, restore: {to: 10m ago}}', /restore\/to/],
   ['compaction: {mode: revision}', /must be a number/],
@@ -49,6 +52,12 @@ for (const [values, message] of REJECTED)
 test('rejects one Secret for clients and peers', async () => {
   const { stderr } = await template('tls: {client: {existingSecret: a}, peer: {existingSecret: a}}', []);
   assert.match(stderr, /tls.peer needs a CA of its own/);
+});
+
+test('an archive without a key is declined by a value', async () => {
+  const find = await render('backup: {url: "s3://a", encryption: false}');
+  assert.ok(find('StatefulSet')[0].spec.template.spec.containers[0].args.includes('--backup-encryption=false'));
+  assert.equal(parse(find('ConfigMap')[0].data['backup.yaml'])['backup-encryption'], 'false');
 });
 
 test('large numbers stay integers, and a member knows all flags', async () => {

@@ -50,6 +50,7 @@ before(async () => {
     `--encryption-provider-config=${encryptionProviderConfig}`,
     '--emulated-version=1.35',
     `--backup-url=${backupUrl}`,
+    '--backup-encryption=false',
   ]);
   const kubectl = kubectlOf(source.endpoints);
   await kubectl.ok(['annotate', 'namespace', 'default', 'simulation.keelson/ignore-missing=true']);

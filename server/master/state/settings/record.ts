@@ -22,6 +22,8 @@ export interface SettingsRecord {
   readonly release?: ReleaseState;
   /** For `keelson status`: set while the settings list an unchecked archive. */
   readonly hasUnchecked?: true | undefined;
+  /** For `keelson status`: set while a restore is the reason why the cluster has no archive. */
+  readonly lostArchive?: true | undefined;
   /** `Versions`. */
   readonly sealed: string;
 }
@@ -112,6 +114,7 @@ export function sealRecord(
     encrypts: current.keys.all.length > 0 || 'encryption-provider-config' in current.values,
     release: { current: release, next: next === release ? undefined : next, former: current.formerRelease },
     hasUnchecked: current.unchecked && true,
+    lostArchive: 'backup-url' in current.values ? undefined : current.lostArchive,
     sealed: seal(JSON.stringify({ current, change }), sealKey),
   };
 }

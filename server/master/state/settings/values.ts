@@ -38,6 +38,8 @@ export interface ClusterSettings {
   readonly formerRelease?: Release | undefined;
   /** Set with `formerRelease` if the masters are undoing an upgrade, which they do only once. */
   readonly isReturning?: true | undefined;
+  /** Set if a restore has detached the cluster from its archive, until `keelson config` changes `backup-url`. */
+  readonly lostArchive?: true | undefined;
   /** The archives that could not be read when this generation began. They are here because their keys are secret. */
   readonly unchecked?: readonly UncheckedArchive[] | undefined;
 }
