@@ -20,6 +20,7 @@ import { type AccountParts, chargedAnswers, chargedRequests } from './filters/ac
 import { auditedAnswers, auditedRequests } from './filters/audit.ts';
 import { type AuthenticationParts, authentication } from './filters/authentication.ts';
 import { authorization } from './filters/authorization.ts';
+import { withholdSecrets } from './filters/cut-off.ts';
 import { deadline } from './filters/deadline.ts';
 import { errorsAsStatus } from './filters/errors.ts';
 import { chain, type Endpoint, Exchange, type Filter, type Handler } from './filters/exchange.ts';
@@ -64,6 +65,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       limitUnsent(server),
       deadline(server),
       authorization(server),
+      ...(server.quorum === undefined ? [] : [withholdSecrets(server.quorum)]),
     ],
     serveRoute(server),
   );

@@ -33,6 +33,7 @@ import { topCommand } from './commands/top.ts';
 import { upCommand } from './commands/up.ts';
 import { upgradeCommand } from './commands/upgrade.ts';
 import { versionCommand } from './commands/version.ts';
+import { protectOutput } from './private-output.ts';
 
 /**
  * Runs a command and returns the exit code. `member` and `apiserver` have programs of their own and are only listed
@@ -58,6 +59,7 @@ Examples:
   keelson member --help             one store member, with etcd's flags
   keelson apiserver --help          one API server, with kube-apiserver's flags`,
   );
+  program.hook('preAction', (_, command) => protectOutput(command));
   if (process.platform === 'linux' && process.getuid?.() === 0)
     program.hook('preAction', async (_, command) => (await import('./sudo/enter.ts')).enterCommand(command));
   const all = Object.entries(commandGroups(program, exit)).flatMap(([heading, commands]) =>

@@ -17,7 +17,7 @@ export interface Cluster extends AsyncDisposable, Disposable {
   readonly balancerUrl: string;
   /** The URLs of all API servers. */
   readonly urls: readonly string[];
-  /** The etcd v3 API URL of each member: `http://127.0.0.1:…`. */
+  /** The etcd v3 API URL of each member: `http://127.0.0.1:…`, or in a fork `unix://…`. */
   readonly etcdEndpoints: readonly string[];
   /** The certificate of the CA that signed the servers' certificates, as PEM. */
   readonly ca: string;

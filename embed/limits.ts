@@ -1,6 +1,8 @@
 /** Limits of an embedded cluster. Times are in milliseconds. */
 export const EMBED_LIMITS = {
   maxMembers: 9,
+  /** The path of a socket has at most 103 bytes on macOS. */
+  socketDirectoryBytes: 90,
   /** How long a request of this program may take. */
   requestMs: 30_000,
   /** The deadline for the cluster to become ready. */

@@ -23,6 +23,9 @@ export const memoryOfMember = (): NonNullable<MemberPlace['memory']> => ({
   backends: new MemoryBackends({ isVolatile: true }),
 });
 
+/** Returns where a server listens whose clients connect to a gate at `url`. It is as private as that URL. */
+export const innerUrlOf = (url: string): string => (url.startsWith('unix:') ? `${url}.in` : 'http://127.0.0.1:0');
+
 /** Peers connect by name over an in-process network, so they need no ports. */
 export const peerUrl = (name: string): string => `http://${name}.peer:2380`;
 
@@ -59,7 +62,7 @@ export async function startEmbeddedMember(
   };
   // All members run in this process, so there is no earlier cluster to listen for.
   const limits = { ...config.limits, foundingListenMs: 0, ...(place.memory === undefined ? {} : SMALL_LOG) };
-  const listen = isBehindFront === true ? { listenClientUrls: ['http://127.0.0.1:0'] } : {};
+  const listen = isBehindFront === true ? { listenClientUrls: [innerUrlOf(place.clientUrl)] } : {};
   return runMember({ ...options, ...listen, config: { ...config, ...addresses, limits } }, logger, io);
 }
 

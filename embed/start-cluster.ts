@@ -6,6 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { DEFAULT_RELEASE } from '../apiserver/scheme/releases.ts';
 import { type LogLevel, logLevelOf } from '../config/log-level.ts';
 import type { Settings } from '../config/settings.ts';
+import { UsageError } from '../config/usage-error.ts';
 import type { InterceptorHooks } from '../fault-injection/api-interceptor.ts';
 import type { Injector } from '../fault-injection/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
@@ -93,6 +94,13 @@ async function workDirectory(given: string | undefined): Promise<WorkDirectory> 
   if (given === undefined) return { path: await mkdtemp(join(tmpdir(), 'keelson-')), isKept: false };
   await mkdir(given, { recursive: true, mode: 0o700 });
   return { path: resolve(given), isKept: true };
+}
+
+/** Returns the store's URL in a fork, which has real data: a socket in a directory that only its owner can enter. */
+function privateUrl(directory: string, member: number): string {
+  if (Buffer.byteLength(directory) > EMBED_LIMITS.socketDirectoryBytes)
+    throw new UsageError(`the path ${directory} is too long for the sockets of a fork: set TMPDIR to a shorter one`);
+  return `unix://${directory}/s${member}`;
 }
 
 /** Returns the logger. The logging library is slow to load, so it is loaded only if there is a log file. */
@@ -197,7 +205,7 @@ class EmbeddedCluster implements Cluster {
         place: {
           name,
           dataDir: join(isKept ? path : '/', name),
-          clientUrl: `http://${HOST}:${ports[2 * i]}`,
+          clientUrl: fork ? privateUrl(path, i + 1) : `http://${HOST}:${ports[2 * i]}`,
           memory: isKept ? undefined : memoryOfMember(),
         },
         names,

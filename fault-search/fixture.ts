@@ -9,6 +9,7 @@ import type { Faults } from '../fault-injection/types.d.ts';
 import { freePorts } from '../io/node/free-ports.ts';
 import { Activity } from './activity.ts';
 import type { Finding } from './finding.ts';
+import { createHome, isolatedEnvironment } from './isolation.ts';
 import { Leadership } from './leadership.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { Observer } from './observer.ts';
@@ -198,14 +199,11 @@ export class Fixture {
     // The cluster removes its directory when it stops.
     const scratch = join(dirname(kubeconfig), 'scratch');
     await mkdir(scratch, { recursive: true });
-    // In a Pod or a configured shell, these variables would lead to another cluster.
-    const inherited = Object.entries(process.env).filter(
-      ([name]) => !/^(?:KUBERNETES_(?:SERVICE_|MASTER)|ETCDCTL_)/.test(name),
-    );
+    const home = `${kubeconfig}.home`;
+    await createHome(home, kubeconfig);
     return {
-      ...Object.fromEntries(inherited),
+      ...isolatedEnvironment(process.env, { home, kubeconfig }),
       ...this.settings.env,
-      KUBECONFIG: kubeconfig,
       KUBECACHEDIR: join(dirname(kubeconfig), 'kubectl-cache'),
       ETCD_ENDPOINTS: endpoints,
       ETCDCTL_ENDPOINTS: endpoints,

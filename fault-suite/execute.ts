@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import type { InjectorLink } from '../fault-injection/link.ts';
 import { SUITE_SOCKET, serveSuiteSocket } from '../fault-injection/suite-channel.ts';
 import { SUITE_ERRORS } from '../fault-injection/suite-variables.ts';
+import { createHome, isolatedEnvironment } from '../fault-search/isolation.ts';
 import { type Exit, type GroupOptions, ProcessGroup } from '../fault-search/process-group.ts';
+import { kubeconfig } from '../kube-client/kubeconfig-writer.ts';
 import { SUITE_LIMITS } from './limits.ts';
 
 /** What all runs of one `keelson chaos test` share. */
@@ -33,6 +35,15 @@ interface Execution extends GroupOptions {
   readonly stop?: AbortSignal;
 }
 
+const placesIn = (folder: string) => ({ home: join(folder, 'home'), kubeconfig: join(folder, 'no-cluster') });
+
+/** Creates the default kubeconfig of a session's commands. With an empty one, clients would try localhost:8080. */
+export async function isolateSession(folder: string): Promise<void> {
+  const places = placesIn(folder);
+  writeFileSync(places.kubeconfig, kubeconfig('https://127.0.0.1:1', undefined, undefined), { mode: 0o600 });
+  await createHome(places.home, places.kubeconfig);
+}
+
 /**
  * Runs a command whose envtest starts Keelson, and waits until it and its API servers have exited. The end of the
  * session kills it.
@@ -50,7 +61,7 @@ export async function execute(
   writeFileSync(errorFile, '');
   const env = {
     KUBEBUILDER_ASSETS: assets,
-    ...options.env,
+    ...isolatedEnvironment(options.env, placesIn(folder)),
     // These take precedence over the KUBEBUILDER_ASSETS of a Makefile.
     TEST_ASSET_ETCD: join(assets, 'etcd'),
     TEST_ASSET_KUBE_APISERVER: join(assets, 'kube-apiserver'),

@@ -10,7 +10,7 @@ import { removeTree } from '../io/node/remove-tree.ts';
 import { captureSuites } from './capture.ts';
 import { readChange, repositoryOf } from './change.ts';
 import { INTERRUPTED, SEARCH_ENDED, startDeadlines, TIMED_OUT } from './deadlines.ts';
-import type { Session } from './execute.ts';
+import { isolateSession, type Session } from './execute.ts';
 import { describeFault, FAULT_KINDS, type Fault, kindNamed } from './fault.ts';
 import type { Case } from './finding.ts';
 import type { CHAOS_SUITE_FLAGS } from './flags.ts';
@@ -55,6 +55,7 @@ export async function chaosTest(command: readonly string[], flags: SuiteFlags, h
     const workOf: WorkOf = (suites) =>
       given === undefined ? search(suites, { ...options, signal: deadlines.search }) : replay(suites, given);
     const assets = await host.prepareServers();
+    await isolateSession(folder);
     const session = { folder, assets, signal: deadlines.session, wantsStacks: change !== undefined };
     const evidence = change?.functions.length === 0 ? workOf([]).evidence() : await conduct(session, command, workOf);
     const outcome = outcomeOf(evidence);

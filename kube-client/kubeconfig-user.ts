@@ -17,8 +17,9 @@ const EXEC_GROUP = 'client.authentication.k8s.io';
 export function readIdentity(user: Entry, cluster: Entry & ClusterFields): Identity {
   const { cert, key, token, tokenFile, authorization } = readUser(user);
   const exec = isObject(at(user.value, 'exec')) ? readExec(user, cluster) : undefined;
-  // As in client-go, a plugin runs only for a TLS server, and only if there are no other credentials.
-  const needsExec = exec !== undefined && cert + authorization === '' && /^https:/i.test(cluster.server);
+  // As in client-go, only a TLS server gets credentials, and a plugin runs only if there are no others.
+  if (!/^https:/i.test(cluster.server)) return { headers: readImpersonation(user) };
+  const needsExec = exec !== undefined && cert + authorization === '';
   return {
     ...(cert !== '' && checkCertificate({ cert, key }, user.file.path)),
     ...withoutEmpty({ token: token || readProviderToken(user), tokenFile }),

@@ -17,7 +17,8 @@ x-member: &member
 
 x-settings: &settings
   ETCD_INITIAL_CLUSTER: m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380
-  ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+  # Every container of this project, and every user of this machine, can read and write the store.
+  ALLOW_NONE_AUTHENTICATION: "yes"
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_AUTO_COMPACTION_RETENTION: 5m
 

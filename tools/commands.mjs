@@ -20,11 +20,13 @@ const VALUE = '\ue000';
 const QUOTED = '\ue001';
 const PROGRAMS = `keelson kubectl kubeadm etcdctl etcdutl helm systemctl journalctl crictl ctr apt-get dnf openssl curl sudo
   ssh scp rm mv cp mkdir chown chmod kill export npm npx ${QUOTED}`;
+/** Advice that names only the flags to add. */
+const FLAGS = '(?:[Aa]dd|[Pp]ass|[Uu]se|(?:again|it|start|repeat) with)(?= -)';
 const PROSE = `a after again and are as at because before but by can cannot did does exited failed for from has have if in is
   must needs of on once or so take than that the then there to until was when where which while will with within without would`;
 const anyOf = (/** @type {string} */ words) => `(?:${words.split(/\s+/).join('|')})`;
 const WORD = `(?!${anyOf(PROSE)} )[^\\s<${VALUE}]*[^\\s<${VALUE}.,;:)"]`;
-const UNQUOTED = new RegExp(`(?<![\\w/.-])${anyOf(PROGRAMS)}(?: ${WORD})* [^\\s(<]*${VALUE}`);
+const UNQUOTED = new RegExp(`(?<![\\w/.-])(?:${anyOf(PROGRAMS)}|${FLAGS})(?: ${WORD})* [^\\s(<]*${VALUE}`);
 
 /** @typedef {import('oxc-parser').Expression} Expression */
 

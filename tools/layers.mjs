@@ -67,7 +67,7 @@ const MAY_IMPORT = {
   server: [...CORE, 'kube-client', 'config'],
   embed: [...CORE, 'kube-client', 'config', 'server', 'fault-injection'],
   'fault-search': [...CORE, 'kube-client', 'config', 'server', 'fault-injection', 'embed'],
-  'fault-suite': ['base', 'io', 'apiserver', 'config', 'fault-injection', 'fault-search'],
+  'fault-suite': ['base', 'io', 'apiserver', 'kube-client', 'config', 'fault-injection', 'fault-search'],
   cli: [
     ...CORE,
     'kube-client',

@@ -12,6 +12,8 @@ export const STORE_LIMITS = {
   /** How often a server probes the quorum, and when it counts as lost. An election takes up to 2 s. */
   quorumProbeMs: 500,
   quorumLostMs: 3_000,
+  /** A longer readiness timeout delays the loss, but Secrets are served without a quorum for at most this long. */
+  outdatedMs: 20_000,
   /** A member compares its date with the others' once a second. */
   probesPerDateCheck: 2,
   /** A Range is limited by count, so the first is short, and later ones grow by this factor towards both limits. */

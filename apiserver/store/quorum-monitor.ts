@@ -45,6 +45,11 @@ export class QuorumMonitor {
     return this.#unanswered * STORE_LIMITS.quorumProbeMs > this.#timeoutMs;
   }
 
+  /** Whether the server may have missed a revocation. */
+  get isOutdated(): boolean {
+    return this.isLost || this.#unanswered * STORE_LIMITS.quorumProbeMs > STORE_LIMITS.outdatedMs;
+  }
+
   /** Whether this machine's date is so far from the majority's that the server rejects valid credentials. */
   get hasWrongDate(): boolean {
     return this.#hasWrongDate;

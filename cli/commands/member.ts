@@ -39,9 +39,10 @@ async function run(
     process.stdout.write(wantsHelp ? memberHelp(name) : versionText());
     return EXIT.ok;
   }
-  const sources = await withImageDirectory(loadMemberSettings(given, process.env));
+  const loaded = loadMemberSettings(given, process.env);
+  const sources = await withImageDirectory(loaded);
   useDirectory(sources.settings.get('data-dir') || `${sources.settings.get('name')}.etcd`);
-  const options = memberOptions(sources.settings);
+  const options = { ...memberOptions(sources.settings), isOpenByDefault: loaded.image?.isOpen === true };
   await checkMember(options);
   await checkFirstArchive(options);
   const logger = createLogger(options.log, { member: options.config.name });

@@ -13,6 +13,7 @@ const RERUN = [
   '--allow-rerun',
   'also bring back Jobs and Pods that have finished since, which then run again',
 ] as const;
+const TOKENS = ['--allow-tokens', 'also bring back the Secrets of deleted tokens, which are then valid again'] as const;
 
 const clusterCommand = (name: string): Command =>
   new Command(name)
@@ -84,6 +85,7 @@ export function undeleteCommand(exit: (code: number) => void): Command {
     .option(...DATA_LOSS)
     .option(...CASCADE)
     .option(...RERUN)
+    .option(...TOKENS)
     .option('--list', 'list the deleted objects of --namespace, or of the whole cluster')
     .addHelpText(
       'after',
@@ -122,6 +124,7 @@ export function revertCommand(exit: (code: number) => void): Command {
     .option(...DATA_LOSS)
     .option(...CASCADE)
     .option(...RERUN)
+    .option(...TOKENS)
     .option('--dry-run', 'show the diff and what would be rejected, and write nothing')
     .option('-y, --yes', 'do not ask for confirmation')
     .option(...SECRETS)

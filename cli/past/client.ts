@@ -129,8 +129,16 @@ export interface AllowOptions {
   readonly allowDataLoss?: boolean;
   readonly allowCascade?: boolean;
   readonly allowRerun?: boolean;
+  readonly allowTokens?: boolean;
 }
 
 /** Converts those flags to the parameter `allow`. */
-export const allowParameter = ({ allowDataLoss, allowCascade, allowRerun }: AllowOptions): string | undefined =>
-  [allowDataLoss && 'data-loss', allowCascade && 'cascade', allowRerun && 'rerun'].filter(Boolean).join() || undefined;
+export const allowParameter = ({
+  allowDataLoss,
+  allowCascade,
+  allowRerun,
+  allowTokens,
+}: AllowOptions): string | undefined =>
+  [allowDataLoss && 'data-loss', allowCascade && 'cascade', allowRerun && 'rerun', allowTokens && 'tokens']
+    .filter(Boolean)
+    .join() || undefined;

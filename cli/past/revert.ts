@@ -219,6 +219,7 @@ function undoOptions(
     allowDataLoss: false,
     allowCascade: false,
     allowRerun: false,
+    allowTokens: false,
     allNamespaces,
     deleteCreated: rows.some(({ action }) => action === 'undelete'),
   };
@@ -226,7 +227,8 @@ function undoOptions(
 
 const REPEATED = [
   ...(['namespace', 'allNamespaces', 'selector', 'release', 'manager', 'to', 'until', 'deleteCreated'] as const),
-  ...(['allowDataLoss', 'allowCascade', 'allowRerun', 'timeline', 'kubeconfig', 'context', 'dataDir'] as const),
+  ...(['allowDataLoss', 'allowCascade', 'allowRerun', 'allowTokens'] as const),
+  ...(['timeline', 'kubeconfig', 'context', 'dataDir'] as const),
 ];
 
 function commandText(words: readonly string[], options: RevertOptions): string {

@@ -9,6 +9,7 @@ import { MASTER_SETTINGS } from '../../config/table/master.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeFiles } from '../../io/node/files.ts';
 import { captureFile, NAMES_FILES } from '../../server/master/settings/files.ts';
+import { pathOf } from '../commands/leaf.ts';
 import { type Account, become, isDenied } from './account.ts';
 import { type Place, placeOf } from './commands.ts';
 import { isOutOfReach, lend, repairOwners, statusOf, stepsTo } from './files.ts';
@@ -21,7 +22,7 @@ import { readUnit, type Unit } from './unit.ts';
  * that the command works on. Errors: UsageError.
  */
 export function enterCommand(command: Command): void {
-  const place = placeOf(nameOf(command));
+  const place = placeOf(pathOf(command));
   // A service manager has already chosen the user and the variables.
   if (place === 'caller' || (place === 'server' && process.env['NOTIFY_SOCKET'])) return;
   const restoresMaster = ['restore', 'pki'].some((name) => flagOf(command, name));
@@ -40,9 +41,6 @@ export function enterCommand(command: Command): void {
   if (owner !== undefined) becomeOwner(command, owner, directory);
   else if (output !== undefined && statusOf(output) === undefined) process.once('exit', () => giveToCaller(output));
 }
-
-const nameOf = (command: Command): string =>
-  command.parent?.parent ? `${nameOf(command.parent)} ${command.name()}` : command.name();
 
 function configuredDirectory(environment: NodeJS.ProcessEnv, workingDirectory = '.'): string | undefined {
   try {

@@ -3,8 +3,6 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { counted } from '../../base/counted.ts';
-import { browserGuardFlags } from '../../config/member/exposure.ts';
-import { variableOf } from '../../config/member/sources.ts';
 import { type Settings, settingNames } from '../../config/settings.ts';
 import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
@@ -234,9 +232,8 @@ export class LocalCluster {
   }
 
   #memberArgs(member: PlannedMember): readonly string[] {
-    const { dataDir, plan, settings, storePki, environment } = this.#options;
+    const { dataDir, plan, settings, storePki } = this.#options;
     const client = this.#clientUrl(member);
-    const guards = Object.entries(browserGuardFlags({ listen: [client] }));
     const passed = settings.names().filter((name) => name === 'grpc-transport' || name.startsWith('backup-'));
     const peer = this.#peerUrl(member);
     const innerPort = this.#options.innerPeerPorts?.[plan.members.indexOf(member)];
@@ -254,7 +251,6 @@ export class LocalCluster {
       ],
       ...['--initial-cluster', cluster, '--initial-cluster-token', plan.token],
       ...settings.toArguments(['log-level', ...passed]),
-      ...guards.filter(([name]) => !environment[variableOf(name)]).map(([name, value]) => `--${name}=${value}`),
     ];
   }
 

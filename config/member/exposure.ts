@@ -20,20 +20,13 @@ export const isWildcard = (url: string): boolean => ['0.0.0.0', '::'].includes(h
 
 const isLocal = (url: string): boolean => url.startsWith('unix:') || isLoopback(hostOf(url));
 
-/**
- * Returns the defaults of a member that holds an API server's objects. A web page that could call such a store would
- * bypass RBAC, so no origin is allowed. A store that listens only on loopback also accepts only its own host names,
- * which prevents DNS rebinding; elsewhere its names are not known here.
- */
-export function browserGuardFlags(urls: {
-  readonly listen: readonly string[];
-  readonly advertise?: readonly string[];
-}): { readonly cors: readonly string[]; readonly 'host-whitelist'?: readonly string[] } {
-  const plain = urls.listen.filter((url) => !url.startsWith('https:'));
+/** Returns the host names of a member whose URLs without TLS are all on loopback. Elsewhere its names are not known. */
+export function ownHostNames(listen: readonly string[], advertise: readonly string[]): readonly string[] {
+  const plain = listen.filter((url) => !url.startsWith('https:'));
   // Clients of a Unix socket send any host name.
-  if (!plain.every((url) => url.startsWith('http:') && isLocal(url))) return { cors: ['none'] };
-  const named = [...plain, ...(urls.advertise ?? [])].filter((url) => url.startsWith('http')).map(hostOf);
-  return { cors: ['none'], 'host-whitelist': [...new Set(['localhost', '127.0.0.1', '::1', ...named])] };
+  if (!plain.every((url) => url.startsWith('http:') && isLocal(url))) return ['*'];
+  const named = [...plain, ...advertise].filter((url) => url.startsWith('http')).map(hostOf);
+  return [...new Set(['localhost', '127.0.0.1', '::1', ...named])];
 }
 
 /** Returns a warning for each URL that other machines can reach without a client certificate. */

@@ -6,6 +6,7 @@ import type { FileSettings, Notice } from '../settings-file.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Input } from '../values.ts';
 import { isWildcard } from './exposure.ts';
+import type { Environment } from './image-sources.ts';
 import { CLIENT_TLS, hasHttps } from './tls-options.ts';
 
 const WITHOUT_V2: Notice = {
@@ -40,6 +41,13 @@ export function withImageDefaults(given: Settings, { isConfigured }: { readonly 
   const advertise = listen.filter(isWildcard).map((url) => url.replace(/(?<=\/\/).*(?=:\d+$)/, host));
   return settings.withDefaults({ 'advertise-client-urls': [...new Set(advertise)] });
 }
+
+/** Reports whether the image's default, and no choice of the user, would serve the network without credentials. */
+export const isOpenByDefault = (given: Settings, settings: Settings, environment: Environment): boolean =>
+  !given.has('listen-client-urls') &&
+  settings.get('listen-client-urls').some(isWildcard) &&
+  !settings.given('root-password-file') &&
+  !environment['ALLOW_NONE_AUTHENTICATION'];
 
 const asksForTls = (settings: Settings): (typeof CLIENT_TLS)[number] | undefined =>
   CLIENT_TLS.find((name) => settings.get(name));

@@ -5,6 +5,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { classifyDirectory } from '../../member/start/classify-directory.ts';
+import { hasEarlierDefaults } from '../../member/start/metadata.ts';
 import type { Notice } from '../settings-file.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Input } from '../values.ts';
@@ -12,6 +13,9 @@ import { assertSupported } from './image-sources.ts';
 import { findStrayStores } from './image-strays.ts';
 import { BITNAMI, ETCD_WORKING_DIR } from './image-table.ts';
 import type { LoadedSettings, MemberSources } from './sources.ts';
+
+const OPEN =
+  'the image would serve the network without authentication: set ETCD_ROOT_PASSWORD_FILE, or name the addresses in ETCD_LISTEN_CLIENT_URLS, or accept the risk with ALLOW_NONE_AUTHENTICATION=yes';
 
 /** The file system of a container. */
 export interface Container {
@@ -31,7 +35,8 @@ interface Place {
 
 /**
  * Sets the data directory to the one that has a store, or else to one on a volume. Outside the image, it changes
- * nothing. Errors: UsageError if the choice is ambiguous, or a store would be founded while its data is elsewhere.
+ * nothing. Errors: UsageError if the choice is ambiguous, if a store would be founded while its data is elsewhere,
+ * or if it would be open to the network by default.
  */
 export async function withImageDirectory(sources: MemberSources, container = thisContainer()): Promise<LoadedSettings> {
   const { settings, image } = sources;
@@ -51,6 +56,9 @@ export async function withImageDirectory(sources: MemberSources, container = thi
       `--data-dir: ${dataDir} has no data, but ${unused[0]} has: make that the data directory, or move its data out of the container`,
     );
   if (found === undefined) assertSupported(image.environment, { isEmpty: true });
+  const isMember = places.some(({ path, holds }) => path === found && holds === 'member');
+  // An upgrade must not stop a cluster that an earlier image has opened. `keelson status` reports it.
+  if (image.isOpen && !(isMember && (await hasEarlierDefaults(container.disk, dataDir)))) throw new UsageError(OPEN);
   const log = image.inputs.findLast(({ name }) => name === 'wal-dir');
   const walDir = log && (await placeRelative(log.text, container));
   const notices = [...sources.notices, ...noticesOf(dataDir, { given, unused, container })];

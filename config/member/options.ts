@@ -16,7 +16,7 @@ import { invalidValue, UsageError } from '../usage-error.ts';
 import { parseDurationMs } from '../value-types.ts';
 import { authOptions } from './auth-options.ts';
 import { backupAtStart, type DeclaredOptions, declaredOptions } from './declared-options.ts';
-import { browserGuardFlags, exposureNotices, isWildcard } from './exposure.ts';
+import { exposureNotices, isWildcard, ownHostNames } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { checkSelf, clusterOf } from './initial-cluster.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
@@ -43,6 +43,8 @@ export interface MemberOptions {
   readonly backup: ArchiveSettings | undefined;
   /** The running etcd to take over from. */
   readonly takeover?: KvClientOptions | undefined;
+  /** Whether only a default of an earlier image has opened the client port to the network. */
+  readonly isOpenByDefault?: boolean;
   /** Set if the member joins its cluster by itself. */
   readonly declared?: DeclaredOptions | undefined;
   /** Whether the settings name the member's peer URLs, so that its entry in the cluster should have them. */
@@ -64,7 +66,7 @@ const MAX_ELECTION_MS = 50_000;
 
 /** Reads and checks the settings of a member. Errors: UsageError, one line that names the flag. */
 export function memberOptions(settings: Settings): MemberOptions {
-  return settings.check(() => readOptions(withBrowserGuard(settings)));
+  return settings.check(() => readOptions(withHostWhitelist(settings)));
 }
 
 function readOptions(settings: Settings): MemberOptions {
@@ -103,11 +105,10 @@ function checksPeerUrls(settings: Settings, { advertisePeer }: MemberUrls): bool
   return settings.has('initial-advertise-peer-urls') || settings.has('listen-peer-urls');
 }
 
-/** Adds the defaults with which a store without TLS that holds an API server's objects rejects web pages. */
-function withBrowserGuard(settings: Settings): Settings {
-  if (settings.mode === 'member' || settings.mode === 'master') return settings;
+/** Adds the default that prevents DNS rebinding. */
+function withHostWhitelist(settings: Settings): Settings {
   const { client, http, advertiseClient } = urlsOf(settings);
-  return settings.withDefaults(browserGuardFlags({ listen: [...client, ...http], advertise: advertiseClient }));
+  return settings.withDefaults({ 'host-whitelist': ownHostNames([...client, ...http], advertiseClient) });
 }
 
 interface MemberUrls {

@@ -1,3 +1,4 @@
+import { shell } from '../../base/shell-word.ts';
 import type { FileReader } from '../../io/interfaces.ts';
 import { nodeFiles } from '../../io/node/files.ts';
 import type { Given } from '../flag.ts';
@@ -7,7 +8,7 @@ import { type FileSettings, type Notice, readSettingsFile } from '../settings-fi
 import { MEMBER_SETTINGS } from '../table/member.ts';
 import { UsageError } from '../usage-error.ts';
 import { type Input, inputsOf, Values } from '../values.ts';
-import { withImageDefaults, withoutV2 } from './image-defaults.ts';
+import { isOpenByDefault, withImageDefaults, withoutV2 } from './image-defaults.ts';
 import {
   assertSupported,
   type Environment,
@@ -30,7 +31,7 @@ export interface LoadedSettings {
 
 /** A member's settings. In the container image, `withImageDirectory` completes them. */
 export interface MemberSources extends LoadedSettings {
-  readonly image?: { readonly inputs: readonly Input[]; readonly environment: Environment };
+  readonly image?: { readonly inputs: readonly Input[]; readonly environment: Environment; readonly isOpen: boolean };
 }
 
 /**
@@ -52,13 +53,15 @@ function loadInImage(given: Given, environment: Environment, files: FileReader):
   const password = { inputs: readVariables(['root-password-file'], environment, 'ETCD'), notices: [] };
   const configured = readBitnamiConfiguration(environment, files);
   const { inputs, notices } = withoutV2([password, configured ?? []].flat().reduce(joinSources, own));
+  const parsed = parse(inputs);
+  const settings = withImageDefaults(parsed, { isConfigured: configured !== undefined });
   return {
-    settings: withImageDefaults(parse(inputs), { isConfigured: configured !== undefined }),
+    settings,
     notices: [
       ...notices.filter(({ fields }) => !isImageVariable(String(fields['environment-variable']))),
       ...warnOfUnreadFiles(configFileOf(given, environment), files),
     ],
-    image: { inputs, environment },
+    image: { inputs, environment, isOpen: isOpenByDefault(parsed, settings, environment) },
   };
 }
 
@@ -74,7 +77,9 @@ function parse(inputs: readonly Input[]): Settings {
   for (const { name } of inputs) {
     const now = rowOf(MEMBER_SETTINGS, name)?.renamed;
     if (inputs.some((other) => other.name === now))
-      throw new UsageError(`cannot set --${name} and --${now} at the same time, please use --${now} only`);
+      throw new UsageError(
+        `cannot set --${name} and --${now} at the same time, please use ${shell`--${String(now)}`} only`,
+      );
   }
   // `Settings.of` would load the API server's rows into the member's program.
   const defaults: Settings = new Values(MEMBER_SETTINGS, 'member');

@@ -93,14 +93,12 @@ export const MEMBER_SECURITY = settingsSection(
     cors: machine({
       type: 'list',
       help: 'allowed origins of cross-origin requests, `*` or `none`; other origins get 403',
-      default: '*',
-      defaults: { server: 'none', embedded: 'none' },
+      default: 'none',
     }),
     'host-whitelist': machine({
       type: 'list',
       help: 'allowed Host header values for requests without TLS',
-      default: '*',
-      derived: { server: 'its own names if it listens only on loopback, otherwise *' },
+      derived: 'its own names if it listens only on loopback, otherwise *',
     }),
     'auth-token': machine({
       type: 'text',

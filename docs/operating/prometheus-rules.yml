@@ -110,6 +110,10 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'The clock of {{ $labels.instance }} is off by {{ $value }} s' }
+      - alert: KeelsonMemberOpen
+        expr: keelson_open_by_default == 1
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} serves the network without authentication' }
       - alert: KeelsonMixedVersions
         expr: >-
           count by (job) (count by (job, version) (keelson_build_info{job=~"etcd|.+/.*keelson.*"}

@@ -12,17 +12,15 @@ export class Gate {
   readonly #isFrozen: () => boolean;
 
   constructor(innerUrl: string, isFrozen: () => boolean) {
-    const { hostname: host, port } = new URL(innerUrl);
     this.#isFrozen = isFrozen;
     this.#server = createServer({ noDelay: true }, (client) =>
-      this.#carry(client, connect({ host, port: Number(port), noDelay: true })),
+      this.#carry(client, connect({ ...addressOf(innerUrl), noDelay: true })),
     );
   }
 
   /** Errors: those of listen. */
   async open(url: string): Promise<void> {
-    const { hostname: host, port } = new URL(url);
-    await once(this.#server.listen({ host, port: Number(port) }), 'listening');
+    await once(this.#server.listen(addressOf(url)), 'listening');
     this.#server.on('error', () => undefined); // A failed accept affects only that client.
   }
 
@@ -40,7 +38,9 @@ export class Gate {
   reset(): void {
     this.close();
     for (const [client, { inner }] of this.#lines) {
-      if (!client.destroyed) client.resetAndDestroy();
+      // A Unix socket has no reset.
+      if (client.localPort === undefined) client.destroy();
+      else if (!client.destroyed) client.resetAndDestroy();
       inner.destroy();
     }
   }
@@ -53,4 +53,10 @@ export class Gate {
       socket.on('close', () => client.closed && inner.closed && this.#lines.delete(client));
     }
   }
+}
+
+function addressOf(url: string): { readonly path: string } | { readonly host: string; readonly port: number } {
+  if (url.startsWith('unix://')) return { path: url.slice('unix://'.length) };
+  const { hostname: host, port } = new URL(url);
+  return { host, port: Number(port) };
 }

@@ -14,7 +14,7 @@ import { restoreIo } from '../../server/archive/snapshot-restore.ts';
 import type { RunningMember } from '../../server/member/run.ts';
 import { forRestore, restoreConfigOf } from '../initial-state.ts';
 import { EmbeddedMachine, type MachineOptions, type Running } from '../machine.ts';
-import { memoryOfMember } from '../member.ts';
+import { innerUrlOf, memoryOfMember } from '../member.ts';
 import { Gate } from './gate.ts';
 import type { CuttableNetwork } from './network.ts';
 
@@ -37,6 +37,7 @@ export class EmbeddedInstance implements Instance {
   readonly #parts: InstanceParts;
   /** The public etcd URL of each user. */
   readonly #users = new Map<string, string>();
+  #sockets = 0;
   #gates: Gate[] = [];
   #member: RunningMember | undefined;
   #frozen: { readonly deferred: (() => void)[]; readonly reconnect: () => void } | undefined;
@@ -130,7 +131,10 @@ export class EmbeddedInstance implements Instance {
   }
 
   async serveUser(user: string): Promise<string> {
-    const url = `http://127.0.0.1:${await freePorts(1)}`;
+    const { clientUrl } = this.machine;
+    const url = clientUrl.startsWith('unix:')
+      ? `${clientUrl}.${++this.#sockets}`
+      : `http://127.0.0.1:${await freePorts(1)}`;
     await this.machine.between(async () => {
       this.#users.set(user, url);
       if (this.#member !== undefined) await this.#openUser(this.#member, user, url);
@@ -146,7 +150,7 @@ export class EmbeddedInstance implements Instance {
   }
 
   async #openUser(member: RunningMember, user: string, url: string): Promise<void> {
-    await this.#openGate(url, await member.serveAlso('http://127.0.0.1:0', etcdInterceptor(this.#parts.link, user)));
+    await this.#openGate(url, await member.serveAlso(innerUrlOf(url), etcdInterceptor(this.#parts.link, user)));
   }
 
   async #openGate(url: string, innerUrl: string): Promise<void> {

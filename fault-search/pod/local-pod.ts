@@ -69,7 +69,8 @@ export class LocalPod {
     };
     const words = [...command, ...args.map((word) => this.#relocate(word))];
     if (isolation === 'none') return { command: words, env: own, cwd };
-    const ports = [apiServer.url, ...(env['ETCD_ENDPOINTS']?.split(',') ?? [])].map((url) => Number(new URL(url).port));
+    const urls = [apiServer.url, ...(env['ETCD_ENDPOINTS']?.split(',') ?? [])].filter((url) => url.startsWith('http'));
+    const ports = urls.map((url) => Number(new URL(url).port));
     this.#sandbox = new Sandbox({ isolation, root, hostname, address: pod.status.podIP ?? '' });
     const forwards = ports.map((port) => ({ host: '127.0.0.1', port, to: port }));
     // The program could not listen on that port of all addresses any more.

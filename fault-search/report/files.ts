@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writePrivate } from '../../pki/store.ts';
 import { describeFault, type Fault } from '../fault.ts';
 import { replayText } from '../replay-file.ts';
 import type { Failure, Verdict } from '../verdict.ts';
@@ -25,11 +26,14 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
   const paths = (name: string, list: readonly unknown[]): readonly string[] =>
     list.map((_, i) => join(directory, i === 0 ? `${name}.json` : `${name}-${i + 1}.json`));
   const replays = command === 'run' ? [...paths('replay', failures), ...paths('unconfirmed', unconfirmed)] : [];
+  // The reports quote the test's variables, and the objects of a fork.
+  const isPrivate = ['env', 'fork', 'fork-flag'].some((name) => test.flags.has(name));
+  const write = isPrivate ? writePrivate : writeFile;
   await Promise.all([
-    writeFile(html, reportHtml(verdict, replays)),
-    writeFile(junit, reportJunit(verdict, replays)),
+    write(html, reportHtml(verdict, replays)),
+    write(junit, reportJunit(verdict, replays)),
     ...all.flatMap((failure, i) =>
-      replays[i] === undefined ? [] : writeFile(replays[i], replayText(test, failure, replays[i])),
+      replays[i] === undefined ? [] : write(replays[i], replayText(test, failure, replays[i])),
     ),
   ]);
   const data = {

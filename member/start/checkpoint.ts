@@ -87,6 +87,7 @@ export class CheckpointFile {
     ]);
     await this.#file.sync();
     await this.#file.close();
+    await keepForeignFile(this.#disk, this.#dataDir);
     await this.#disk.rename(scratchOf(this.#dataDir), pathOf(this.#dataDir));
     await this.#disk.syncDirectory(this.#dataDir);
   }
@@ -101,9 +102,29 @@ export class CheckpointFile {
 
 /** Durably removes the checkpoint, if there is one. Errors: DiskError. */
 export async function removeCheckpoint(disk: Disk, dataDir: string): Promise<void> {
+  await keepForeignFile(disk, dataDir);
   if (await disk.exists(pathOf(dataDir))) await disk.remove(pathOf(dataDir));
   // A killed process may have removed or replaced it without a sync.
   await disk.syncDirectory(dataDir);
+}
+
+/** Renames a file that has the checkpoint's name but not its magic number. It may be the user's snapshot. */
+async function keepForeignFile(disk: Disk, dataDir: string): Promise<void> {
+  const path = pathOf(dataDir);
+  if (!(await disk.exists(path))) return;
+  const file = await disk.open(path, 'read');
+  const [, , mark] = await readFoot(file).finally(() => file.close());
+  if (mark === MARK) return;
+  let number = 1;
+  while (await disk.exists(`${path}.foreign-${number}`)) number++;
+  await disk.rename(path, `${path}.foreign-${number}`);
+}
+
+async function readFoot(file: DiskFile): Promise<readonly number[]> {
+  const sizeBytes = await file.size();
+  if (sizeBytes < FOOT_BYTES) return [];
+  // Copy the footer, because the read buffer may be unaligned.
+  return [...new Uint32Array(Uint8Array.from(await file.read(sizeBytes - FOOT_BYTES, FOOT_BYTES)).buffer)];
 }
 
 /** Returns the checkpoint, or undefined if there is no intact one of at most `maxBytes`. Errors: DiskError. */
@@ -135,10 +156,7 @@ async function readAll(file: DiskFile): Promise<FoundCheckpoint | undefined> {
 
 async function readContents(file: DiskFile): Promise<Contents | undefined> {
   const sizeBytes = await file.size();
-  if (sizeBytes < FOOT_BYTES) return undefined;
-  // Copy the footer, because the read buffer may be unaligned.
-  const foot = Uint8Array.from(await file.read(sizeBytes - FOOT_BYTES, FOOT_BYTES));
-  const [length = 0, checksum, mark] = new Uint32Array(foot.buffer);
+  const [length = 0, checksum, mark] = await readFoot(file);
   if (mark !== MARK || length > sizeBytes - FOOT_BYTES) return undefined;
   const bytes = await file.read(sizeBytes - FOOT_BYTES - length, length);
   if (bytes.length !== length || crc32(bytes) !== checksum) return undefined;

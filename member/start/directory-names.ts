@@ -56,6 +56,7 @@ export const OWN_NAMES: readonly OwnName[] = [
   file(/^REJOIN$/, 'store', /^[0-9a-f]{1,16}\n$/),
   file(/^ASIDE$/, 'kept', /^[0-9a-f]{1,16}\ndamaged-\d+\n/),
   file(/^WAL_DIR$/, 'state', /^\/.*\n$/),
+  file(/^DEFAULTS$/, 'state', /^defaults \d+\n$/),
   file(/^FORMAT$/, 'state', /^keelson \d+\n?$/),
   file(/^FOUNDING$/, 'state', /^directory [0-9a-f]+\nincarnation /),
 ];

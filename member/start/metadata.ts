@@ -45,6 +45,14 @@ export async function noteFormat(disk: Disk, dataDir: string): Promise<void> {
   await disk.writeFileAtomically(path, utf8Bytes(text));
 }
 
+/** Records that a new directory gets this version's defaults. */
+export const noteDefaults = (disk: Disk, dataDir: string): Promise<void> =>
+  disk.writeFileAtomically(`${dataDir}/DEFAULTS`, utf8Bytes('defaults 1\n'));
+
+/** Reports whether a member's directory was created by 0.7.0 or earlier, and so keeps that release's defaults. */
+export const hasEarlierDefaults = async (disk: Disk, dataDir: string): Promise<boolean> =>
+  !(await disk.exists(`${dataDir}/DEFAULTS`));
+
 function formatPath(dataDir: string): string {
   return `${dataDir}/FORMAT`;
 }

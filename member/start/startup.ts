@@ -43,6 +43,7 @@ import {
   decodeMetadata,
   encodeMetadata,
   type MemberMetadata,
+  noteDefaults,
   noteFormat,
   readFormat,
 } from './metadata.ts';
@@ -177,6 +178,7 @@ async function begin(
   const { identity, machine, observer, knownMembers, isFounding, founding } = start;
   const damage = new DamageReports();
   await noteFormat(io.disk, config.dataDir);
+  await noteDefaults(io.disk, config.dataDir);
   await keepFounding(io.disk, config.dataDir, founding);
   const backends = await openBackends(config, io, damage);
   await removeCheckpoint(io.disk, config.dataDir);

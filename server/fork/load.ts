@@ -26,6 +26,8 @@ export function defaultFlagsOf({ release, serviceRanges, nodePorts }: ForkImage)
     ...(serviceRanges !== undefined && { 'service-cluster-ip-range': serviceRanges }),
     'service-node-port-range': nodePorts,
     controllers: ['*', 'workloads', ...IDLE_CONTROLLERS.map((name) => `-${name}`)].join(),
+    // The source's bindings may admit anonymous users, which here would be all users of the machine.
+    'anonymous-auth': 'false',
     // `keelson diff` reaches back to the start.
     'etcd-compaction-interval': '0s',
   };

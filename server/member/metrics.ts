@@ -1,4 +1,4 @@
-import { Counter, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from 'prom-client';
 import type { Polling } from '../../io/node/polling.ts';
 import type { MetricSample } from '../../member/observer.ts';
 
@@ -20,6 +20,18 @@ export function exportPollingMetric(registry: Registry, polling: Polling): void 
     collect() {
       this.reset();
       this.inc(polling.awakeMs / 1000);
+    },
+  });
+}
+
+/** Exports whether a default of an earlier image lets anyone on the network read and write. */
+export function exportOpenMetric(registry: Registry, isOpen: () => boolean): void {
+  new Gauge({
+    name: 'keelson_open_by_default',
+    help: "1 if the member serves the network without authentication only because that was its image's default.",
+    registers: [registry],
+    collect() {
+      this.set(Number(isOpen()));
     },
   });
 }

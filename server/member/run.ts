@@ -28,7 +28,7 @@ import { restoreIo } from '../archive/snapshot-restore.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import { eventLog, logReady, logStart } from './log.ts';
-import { exportPollingMetric } from './metrics.ts';
+import { exportOpenMetric, exportPollingMetric } from './metrics.ts';
 import { type OpenMember, openMember } from './open.ts';
 import { openTls } from './tls.ts';
 
@@ -111,6 +111,7 @@ export async function openWithMetrics(
   const host = { openArchive, disk: nodeDisk, files: nodeFiles };
   const opened = await openMember(options, { io, logger, registry, host });
   exportPollingMetric(registry, polling);
+  exportOpenMetric(registry, () => options.isOpenByDefault === true && !opened.member.machine.auth.enabled);
   return { ...opened, registry };
 }
 

@@ -70,17 +70,18 @@ export class BackendDirectory {
   }
 
   /**
-   * Moves the current backend, which must be closed, to a path where it is never read or removed, so that the next
-   * `open` starts empty. Returns the new path.
+   * Moves the current backend, which must be closed, to a path where it is never read, so that the next `open` starts
+   * empty. Returns the new path. Earlier copies are removed, so that repairs cannot fill the disk.
    */
   static async setAside(disk: Disk, dir: string, store: BackendStore): Promise<string> {
     const pointer = await readPointer(disk, dir).catch(() => undefined);
-    const names = await disk.list(dir);
-    const aside = join(dir, `damaged-${1 + names.filter((name) => name.startsWith('damaged-')).length}`);
+    const earlier = (await disk.list(dir)).flatMap((name) => /^damaged-(\d+)$/.exec(name)?.[1] ?? []).map(Number);
+    const aside = join(dir, `damaged-${Math.max(0, ...earlier) + 1}`);
     if (pointer !== undefined) {
       await store.rename(backendPath(dir, pointer.number), aside);
       // RocksDB may reject the path of a database that it failed to close until this process exits.
       await writePointer(disk, dir, pointer.number + 1);
+      for (const number of earlier) await store.remove(join(dir, `damaged-${number}`));
     } else if (await disk.exists(pointerPath(dir))) await disk.remove(pointerPath(dir));
     return aside;
   }

@@ -13,6 +13,7 @@ import { MemoryKv } from './kit/memory-kv.ts';
 import { startWholeServer } from './kit/server.ts';
 
 const WATCH = '/api/v1/namespaces?watch=1&resourceVersion=0';
+const SECRETS = '/api/v1/secrets?resourceVersion=0';
 const ELECTION_MS = 2_500;
 
 class LeaderlessKv extends MemoryKv {
@@ -51,8 +52,17 @@ test('a server without a quorum ends watches and connections, but not in an elec
   assert.equal((await open()).code, 429);
   assert.match((await server.send('GET', '/readyz/etcd')).body, /cannot reach a majority/);
   assert.equal((await server.send('GET', '/api/v1/namespaces?resourceVersion=0')).code, 200);
+  const inDefault = '/api/v1/namespaces/default';
+  for (const [method, path] of [
+    ['GET', SECRETS],
+    ['GET', `${inDefault}/secrets/a?resourceVersion=0`],
+    ['POST', `${inDefault}/serviceaccounts/default/token`],
+    ['POST', `${inDefault}/pods/a/exec`],
+  ] as const)
+    assert.match((await server.send(method, path)).body.message, /cannot confirm your access to secret data/, path);
 
   await pass(STORE_LIMITS.quorumProbeMs, { hasLeader: true });
+  assert.equal((await server.send('GET', SECRETS)).code, 200);
   assert.equal((await open()).code, 200);
 });
 

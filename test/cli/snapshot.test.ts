@@ -112,7 +112,7 @@ test('restore, with a switch before the file or after it', async () => {
   assert.match(first.stdout, /revision 21, nothing compacted, 20 revisions of keys, 0 leases\.\n/);
   const second = await keelson('snapshot', 'restore', backup, '--skip-hash-check=false', '--data-dir', 'second');
   assert.match(second.stdout, /revision 1000000021, compacted at 1000000021, 20 revisions of keys, 0 leases\.\n/);
-  assert.deepEqual(await readdir(join(folder.path, 'second')), ['FORMAT', 'FOUNDING', 'backend', 'wal']);
+  assert.deepEqual(await readdir(join(folder.path, 'second')), ['DEFAULTS', 'FORMAT', 'FOUNDING', 'backend', 'wal']);
 });
 
 test('users and roles are restored unless they are excluded; malformed ones are rejected', async () => {

@@ -54,6 +54,13 @@ suite('the store behind an API server', { timeout: 60_000 }, () => {
 
 const EVERYWHERE = { 'listen-client-urls': 'http://0.0.0.0:2379', 'advertise-client-urls': 'http://m1.example:2379' };
 
+test('a member in any mode rejects web pages', () => {
+  for (const mode of ['member', 'server', 'embedded'] as const) {
+    const { cors, hostWhitelist } = memberOptions(Settings.of(mode));
+    assert.deepEqual([cors, hostWhitelist], [['none'], ['localhost', '127.0.0.1', '::1']]);
+  }
+});
+
 test('flags replace the guards, and a store beyond loopback accepts any host name', () => {
   assert.deepEqual(memberOptions(Settings.of('server', { cors: 'https://a.example' })).cors, ['https://a.example']);
   assert.equal(memberOptions(Settings.of('server', { 'host-whitelist': '*' })).hostWhitelist, undefined);

@@ -9,6 +9,7 @@ import { loadMemberSettings, variableOf } from '../../config/member/sources.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import type { FileReader } from '../../io/interfaces.ts';
 import { createMemoryDisk } from '../../io/memory/disk.ts';
+import { noteDefaults } from '../../member/start/metadata.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -27,7 +28,12 @@ function load(flags: Texts, variables: Texts = {}, files: Texts = {}) {
 /** Returns the data directory in a container with these stores and volumes. */
 async function locate(
   settings: Texts,
-  { etcd = [], keelson = [], volumes = [] }: Readonly<Partial<Record<'etcd' | 'keelson' | 'volumes', string[]>>>,
+  {
+    etcd = [],
+    keelson = [],
+    volumes = [],
+    recent = [],
+  }: Readonly<Partial<Record<'etcd' | 'keelson' | 'volumes' | 'recent', string[]>>>,
 ): Promise<string> {
   const disk = createMemoryDisk();
   const mounts = ['/var/lib/etcd', ...volumes];
@@ -36,9 +42,12 @@ async function locate(
     await disk.makeDirectory(dirname(path));
     await disk.writeFileAtomically(path, Buffer.from('1 apart\n'));
   }
+  for (const dir of recent) await noteDefaults(disk, dir);
   const flags = Object.fromEntries(Object.entries(settings).filter(([name]) => name in MEMBER_SETTINGS));
   const container = { disk, workingDir: '/', volumes: mounts, isOnVolume: (path: string) => mounts.includes(path) };
-  return (await withImageDirectory(load(flags, settings), container)).settings.get('data-dir');
+  return (
+    await withImageDirectory(load(flags, { ALLOW_NONE_AUTHENTICATION: 'yes', ...settings }), container)
+  ).settings.get('data-dir');
 }
 
 test('in the image, a member without settings is declared, and reachable from other containers', () => {
@@ -46,6 +55,15 @@ test('in the image, a member without settings is declared, and reachable from ot
   assert.equal(settings.get('declared-members'), true);
   assert.deepEqual(settings.get('listen-client-urls'), ['http://0.0.0.0:2379']);
   assert.deepEqual(settings.get('advertise-client-urls'), ['http://127.0.0.1:2379']);
+});
+
+test('the default address needs a password or a waiver, unless an earlier release created the directory', async () => {
+  const [bare, dir] = [{ ALLOW_NONE_AUTHENTICATION: '' }, ['/var/lib/etcd']];
+  for (const found of [{}, { etcd: dir }, { keelson: dir, recent: dir }])
+    await assert.rejects(locate(bare, found), /would serve the network without authentication/);
+  assert.equal(await locate(bare, { keelson: dir }), dir[0]);
+  for (const chosen of [{ ETCD_ROOT_PASSWORD_FILE: '/password' }, { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379' }])
+    assert.equal(await locate({ ...bare, ...chosen }, {}), dir[0]);
 });
 
 test('a member that listens everywhere advertises the host of its peer URL', () => {

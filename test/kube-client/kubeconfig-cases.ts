@@ -89,6 +89,7 @@ const CASES: readonly Case[] = [
     [config(exec({ clientCertificateData: jane.certificatePem, clientKeyData: jane.keyPem }))],
     'jane',
   ],
+  ['no token without TLS', [config(T, { server: 'http://$PLAIN' })], 'anonymous'],
   ['a token before a plugin', [config({ ...T, ...exec({}) })], 'Bearer t'],
   ['a plugin without credentials', [config(exec({}))], /needs a token/],
   ['a plugin of another version', [config(exec(T, { apiVersion: `${V1}beta1` }))], /no ExecCredential of/],
@@ -163,6 +164,10 @@ function createServers(): ReadonlyMap<string, Server> {
   });
   const forward = (socket: Duplex): void =>
     void pipeline(socket, connect(portOf(server), '127.0.0.1'), socket, () => undefined);
+  const plain = createHttpServer(({ headers }, response) => {
+    response.setHeader('content-type', 'application/json');
+    response.end(JSON.stringify({ gitVersion: headers.authorization ?? 'anonymous' }));
+  });
   const proxy = createHttpServer().on('connect', (_, socket) => {
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
     forward(socket);
@@ -176,5 +181,5 @@ function createServers(): ReadonlyMap<string, Server> {
     socket.write(Buffer.of(5, 0, 0, 1, 0, 0, 0, 0, 0, 0));
     forward(socket);
   });
-  return new Map(Object.entries({ SERVER: server, PROXY: proxy, SOCKS: socks }));
+  return new Map(Object.entries({ SERVER: server, PLAIN: plain, PROXY: proxy, SOCKS: socks }));
 }

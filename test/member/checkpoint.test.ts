@@ -231,3 +231,18 @@ test('a checkpoint of another member is ignored', TIMEOUT, async () => {
   assert.equal(one.tookIt, false);
   assert.deepEqual(await one.state(), state);
 });
+
+test(
+  "a user's file with the checkpoint's name is kept, also if it appears while the member runs",
+  TIMEOUT,
+  async () => {
+    const one = await One.running();
+    await one.write(3);
+    await writeFile(one.path, 'first');
+    await one.stop();
+    await writeFile(one.path, 'a snapshot of the owner');
+    await one.start();
+    assert.equal(await readFile(`${one.path}.foreign-1`, 'utf8'), 'first');
+    assert.equal(await readFile(`${one.path}.foreign-2`, 'utf8'), 'a snapshot of the owner');
+  },
+);

@@ -92,6 +92,7 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [{ alarms: [{ member: 'm2', alarm: 'CORRUPT' }] }, 'corrupt', 'm2 has the alarm CORRUPT'],
   [member({ quotaShare: 0.81 }), 'quota', 'm2 uses 81 %'],
   [member({ clockOffsetSeconds: 89 }, 'm1'), 'clock-skew', 'm1 is 11 s behind'],
+  [member({ isOpenByDefault: true }), 'member-open', 'without authentication'],
   [member({ keelsonVersion: '1.1.0' }), 'mixed-versions', '1.0.0 and 1.1.0'],
   [member({ backup: { ...backup, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
   [member({ backup: { ...backup, conflict: true } }), 'backup-failing', 'm2 shares its archive'],

@@ -10,6 +10,7 @@ import { isKind, type Located } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
 import type { Harm, RevertAction } from '../reports.ts';
 import type { Point } from '../span.ts';
+import { isRevokedToken } from '../tokens.ts';
 import { isRecord } from '../undelete/helm.ts';
 import { hasController, isTerminating, isUnfinished } from '../undelete/item.ts';
 import { isRoutine } from '../undelete/routine.ts';
@@ -84,6 +85,8 @@ export async function stepFor(query: PastQuery, period: Period, states: States):
     !(await objects.isSameNamespace(home, period.then))
   )
     return step('blocked', 'its namespace was deleted, and another one has that name now');
+  if (current === undefined && !period.allowed.includes('tokens') && (await isRevokedToken(query, place, before)))
+    return { ...step('skip', `not undeleted: ${harmText('tokens')}`), harms: ['tokens'] };
   const finished = current === undefined ? await finishedSince(query, place, before) : undefined;
   if (finished === undefined) return planned;
   if (period.allowed.includes('rerun')) return step('undelete', ...planned.notes, RUNS_AGAIN);

@@ -10,7 +10,7 @@ import { PAST_LIMITS } from '../limits.ts';
 import { isKind } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
 import type { Harm } from '../reports.ts';
-import { skipFinished, skipHarmful } from './harmful.ts';
+import { skipFinished, skipHarmful, skipRevoked } from './harmful.ts';
 import { accountOf, type Item, isContainer, isRoot, isTerminating, isUnfinished, settle } from './item.ts';
 import { type OwnerState, Present } from './present.ts';
 import { skipDeletedAgain } from './repeat.ts';
@@ -50,6 +50,11 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
   const skipOrphans = (): Promise<void> => checkOwners(items, present);
   await skipOrphans();
   if (options.isExplicit) await skipFinished(query, all, options.allowed);
+  if (!options.allowed.includes('tokens'))
+    await skipRevoked(
+      query,
+      all.filter((item) => item !== named),
+    );
   // A skipped owner leaves its claim behind, without which the claim's volume would be destroyed.
   do await skipOrphans();
   while (await skipHarmful(query, all, options.allowed));

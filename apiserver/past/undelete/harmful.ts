@@ -7,6 +7,7 @@ import { PAST_LIMITS } from '../limits.ts';
 import { isKind } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
 import type { Harm } from '../reports.ts';
+import { isRevokedToken } from '../tokens.ts';
 import { type Item, settle } from './item.ts';
 
 /** Skips the Jobs and Pods that have finished after the restored point, and keeps CronJobs from repeating a run. */
@@ -23,6 +24,15 @@ export async function skipFinished(query: PastQuery, items: readonly Item[], all
       item.verdict = { harms: ['rerun'] };
       settle(item, 'skipped', harmText('rerun'));
     }
+  }
+}
+
+/** Skips the tokens that were deleted on their own, which is how one revokes them. */
+export async function skipRevoked(query: PastQuery, items: readonly Item[]): Promise<void> {
+  for (const item of items) {
+    if (item.todo !== 'create' || !(await isRevokedToken(query, item, item.object))) continue;
+    item.verdict = { harms: ['tokens'] };
+    settle(item, 'skipped', harmText('tokens'));
   }
 }
 

@@ -1,3 +1,4 @@
+import { shell } from '../../../base/shell-word.ts';
 import { tooLarge } from '../../errors.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { LabelSelector } from '../../selectors/label-selector.ts';
@@ -211,8 +212,8 @@ class Search {
       for (const place of members) if (!this.roots.has(place.key)) this.roots.set(place.key, { place, revision });
       return;
     }
-    const [namespace, name] = release.split('/');
-    const flags = `-n ${namespace} -l owner=helm,name=${name}`;
+    const [namespace = '', name = ''] = release.split('/');
+    const flags = shell`-n ${namespace} -l owner=helm,name=${name}`;
     this.notes.add(`the selector matches only a part of the Helm release "${name}"; for all of it, use ${flags}`);
   }
 }

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from ._control import Control
 from ._faults import Faults
-from ._isolation import is_isolated, use_kubeconfig
+from ._isolation import as_default
 from ._process import Process
 from ._types import ClusterOptions, StrPath
 
@@ -24,7 +24,7 @@ def start_cluster(**options: Unpack[ClusterOptions]) -> Cluster:
     """Start a cluster, and return when it is ready. Use it in a ``with`` statement, or call `Cluster.stop`.
 
     It runs the program named by $KEELSON_BIN, or else ``keelson`` from the PATH or /usr/local/bin.
-    With ``keelson_isolate``, the default kubeconfig leads to this cluster until it stops or another one starts.
+    The default kubeconfig leads to this cluster until it stops or another one starts.
     """
     process = Process()
     try:
@@ -57,8 +57,7 @@ class Cluster:
         self.ca: str = result["ca"]
         self.faults = Faults(control)
         self._as_default = ExitStack()
-        if is_isolated():
-            self._as_default.enter_context(use_kubeconfig(self.kubeconfig))
+        self._as_default.enter_context(as_default(self.kubeconfig))
 
     def kubeconfig_of(self, name: str, groups: Sequence[str] = ()) -> str:
         """Return the path of a kubeconfig for a user at whom faults can be aimed.

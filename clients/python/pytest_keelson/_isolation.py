@@ -1,54 +1,56 @@
-"""The option ``keelson_isolate``: the default kubeconfig of this process and its children leads only to test clusters.
+"""Makes the default kubeconfig of this process and its children lead only to test clusters.
 
-Python's clients read $KUBECONFIG once, at their import. The path therefore never changes; only the file's content does.
+That holds while a test cluster runs, or with ``keelson_isolate`` until the process exits. Python's clients read
+$KUBECONFIG once, at their import. The path therefore never changes; only the file's content does.
 """
 
 from __future__ import annotations
 
 import atexit
 import os
+import re
 import shutil
-import sys
 import tempfile
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
+from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
 
+from ._clients import Clients, redirect
 from ._control import KeelsonError
-from ._no_cluster import serve_no_cluster
+from ._no_cluster import NoCluster
 from ._types import StrPath
 
 __tracebackhide__ = True
 
-# Clients prefer these to a kubeconfig, or fall back to them.
-OTHER_ADDRESSES = (
-    "KUBERNETES_SERVICE_HOST",
-    "KUBERNETES_SERVICE_PORT",
-    "KUBERNETES_MASTER",
-    "PYKUBE_KUBERNETES_SERVICE_HOST",
-    "PYKUBE_KUBERNETES_SERVICE_PORT",
-    "HELM_KUBEAPISERVER",
+# With these, client libraries, etcdctl, Helm, Terraform and Ansible would find another cluster.
+OTHER_CLUSTERS = re.compile(
+    r"(PYKUBE_)?KUBERNETES_(SERVICE_|MASTER)|ETCDCTL_|HELM_KUBE|K8S_AUTH_|KUBE_(CONFIG_PATH|CTX|HOST)"
 )
-# The packages that keep the kubeconfig's path, and a default configuration, in global variables.
-CLIENTS = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")
+# Compilers would rebuild all dependencies if these folders of the home directory had another path.
+BUILD_FOLDERS = {"GOPATH": "go", "CARGO_HOME": ".cargo"}
 POD_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
 
 class _DefaultKubeconfig:
-    """The file that $KUBECONFIG names. It is a copy of the kubeconfig that was selected last and is still selected."""
+    """The file that $KUBECONFIG and ~/.kube/config name: a copy of the newest kubeconfig that is still selected."""
 
     def __init__(self) -> None:
-        folder = tempfile.mkdtemp(prefix="keelson-kubeconfig-")
-        atexit.register(shutil.rmtree, folder, ignore_errors=True)
-        self._path = os.path.join(folder, "config")
+        self._home = tempfile.mkdtemp(prefix="keelson-home-")
+        atexit.register(shutil.rmtree, self._home, ignore_errors=True)
+        os.mkdir(os.path.join(self._home, ".kube"))
+        self._path = os.path.join(self._home, ".kube", "config")
         self._lock = threading.RLock()
-        self._selected = {object(): serve_no_cluster()}
+        self._no_cluster = NoCluster()
+        self._selected: dict[object, bytes] = {}
+        # What the developer had configured. None while the process is not isolated.
+        self._earlier: tuple[dict[str, str], Clients] | None = None
 
     @contextmanager
-    def select(self, kubeconfig: StrPath) -> Iterator[None]:
-        key, content = object(), Path(kubeconfig).read_bytes()
+    def select(self, content: bytes) -> Iterator[None]:
+        key = object()
         try:
             with self._lock:
                 self._selected[key] = content
@@ -57,58 +59,73 @@ class _DefaultKubeconfig:
         finally:
             with self._lock:
                 del self._selected[key]
-                self.enforce()
+                if self._selected or _mode is True:
+                    self.enforce()
+                else:
+                    self._release()
 
     def enforce(self) -> None:
         with self._lock:
+            if self._earlier is None:
+                _check_kopf()
+                self._earlier = (dict(os.environ), Clients(self._no_cluster.url))
+                self._link_home()
+            content = next(reversed(self._selected.values()), self._no_cluster.kubeconfig)
             # A child process that is starting reads either the old content or the new one.
-            Path(f"{self._path}.new").write_bytes(next(reversed(self._selected.values())))
+            Path(f"{self._path}.new").write_bytes(content)
             os.replace(f"{self._path}.new", self._path)
-            os.environ["KUBECONFIG"] = self._path
-            for name in OTHER_ADDRESSES:
+            os.environ.update(KUBECONFIG=self._path, HOME=self._home)
+            for name in [*filter(OTHER_CLUSTERS.match, os.environ)]:
+                del os.environ[name]
+            redirect(self._path)
+
+    def _link_home(self) -> None:
+        """Link the other entries of the real home directory, so that compilers and version managers work."""
+        real = os.path.expanduser("~")
+        with suppress(OSError):
+            for name in set(os.listdir(real)) - set(os.listdir(self._home)):
+                os.symlink(os.path.join(real, name), os.path.join(self._home, name))
+        for name, folder in BUILD_FOLDERS.items():
+            if os.path.isdir(path := os.path.join(real, folder)):
+                os.environ.setdefault(name, path)
+
+    def _release(self) -> None:
+        if self._earlier is None:
+            return
+        (variables, clients), self._earlier = self._earlier, None
+        for name in ("KUBECONFIG", "HOME", *BUILD_FOLDERS, *filter(OTHER_CLUSTERS.match, variables)):
+            if name in variables:
+                os.environ[name] = variables[name]
+            else:
                 os.environ.pop(name, None)
-            for package in CLIENTS:
-                _redirect(package, self._path)
+        clients.restore()
 
 
-_default: _DefaultKubeconfig | None = None
+# The value of keelson_isolate. None, its default, isolates the process while a test cluster runs.
+_mode: bool | None = None
 
 
-def isolate() -> None:
-    """Isolate this process until it exits, so that its exit handlers are covered too. Further calls undo changes."""
-    global _default
-    if _default is None:
-        _check_kopf()
-        _default = _DefaultKubeconfig()
-    _default.enforce()
+@cache
+def _default() -> _DefaultKubeconfig:
+    return _DefaultKubeconfig()
 
 
-def is_isolated() -> bool:
-    """Report whether `isolate` has been called."""
-    return _default is not None
+def configure(mode: bool | None) -> None:
+    """Apply ``keelson_isolate``. True covers the exit handlers too, and each further call undoes others' changes."""
+    global _mode
+    _mode = mode
+    if mode:
+        _default().enforce()
 
 
-@contextmanager
-def use_kubeconfig(kubeconfig: StrPath) -> Iterator[None]:
-    """Make this file the default kubeconfig for the duration of a ``with`` block. It needs ``keelson_isolate``."""
-    if _default is None:
-        raise KeelsonError("use_kubeconfig needs `keelson_isolate = true` in pytest's configuration", "InvalidArgument")
-    with _default.select(kubeconfig):
-        yield
+def as_default(kubeconfig: StrPath) -> AbstractContextManager[None]:
+    """Make a cluster's kubeconfig the default, unless ``keelson_isolate`` is false."""
+    return nullcontext() if _mode is False else use_kubeconfig(kubeconfig)
 
 
-def _redirect(package: str, path: str) -> None:
-    """Replace what a client has remembered. One that is not imported yet will read the variable."""
-    for name in ("config", "config.kube_config"):
-        if module := sys.modules.get(f"{package}.{name}"):
-            vars(module)["KUBE_CONFIG_DEFAULT_LOCATION"] = path
-    for name, holder in (("configuration", "Configuration"), ("api_client", "ApiClient")):
-        module = sys.modules.get(f"{package}.client.{name}")
-        if set_default := getattr(getattr(module, holder, None), "set_default", None):
-            set_default(None)
-    # Operators often load the configuration only once, at their import. The asynchronous loaders need an event loop.
-    if package == "kubernetes" and (config := sys.modules.get("kubernetes.config")):
-        config.load_kube_config(path)
+def use_kubeconfig(kubeconfig: StrPath) -> AbstractContextManager[None]:
+    """Make this file the default kubeconfig for the duration of a ``with`` block."""
+    return _default().select(Path(kubeconfig).read_bytes())
 
 
 def _check_kopf() -> None:
@@ -116,6 +133,6 @@ def _check_kopf() -> None:
     has_library = any(find_spec(name) for name in ("kubernetes", "kubernetes_asyncio", "pykube"))
     if os.path.exists(POD_TOKEN) and find_spec("kopf") and not has_library:
         raise KeelsonError(
-            "keelson_isolate: kopf would use the service account of the Pod in which these tests run. "
+            "kopf would use the service account of the Pod in which these tests run. "
             "Install the package kubernetes, or set automountServiceAccountToken: false in the Pod"
         )

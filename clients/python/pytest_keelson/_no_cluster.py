@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
 
 MESSAGE = (
-    "keelson_isolate is set, and this client was configured while no test cluster was running. "
+    "This client was configured while no test cluster was running. "
     "Request the fixture keelson, and create the client inside the test"
 )
 MAX_BODY_BYTES = 4 * 1024 * 1024
@@ -35,18 +35,21 @@ class _Rejection(BaseHTTPRequestHandler):
         pass
 
 
-def serve_no_cluster() -> bytes:
-    """Reject all requests on a free port of 127.0.0.1 until this process exits, and return a kubeconfig for it."""
-    server = ThreadingTCPServer(("127.0.0.1", 0), _Rejection)
-    server.daemon_threads = True
-    threading.Thread(target=server.serve_forever, name="keelson-no-cluster", daemon=True).start()
-    name = "no-keelson-cluster"
-    kubeconfig = {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "clusters": [{"name": name, "cluster": {"server": f"http://127.0.0.1:{server.server_address[1]}"}}],
-        "users": [{"name": name, "user": {"token": "none"}}],
-        "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
-        "current-context": name,
-    }
-    return json.dumps(kubeconfig).encode()
+class NoCluster:
+    """Rejects all requests on a free port of 127.0.0.1 until this process exits."""
+
+    def __init__(self) -> None:
+        server = ThreadingTCPServer(("127.0.0.1", 0), _Rejection)
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, name="keelson-no-cluster", daemon=True).start()
+        self.url = f"http://127.0.0.1:{server.server_address[1]}"
+        name = "no-keelson-cluster"
+        kubeconfig = {
+            "apiVersion": "v1",
+            "kind": "Config",
+            "clusters": [{"name": name, "cluster": {"server": self.url}}],
+            "users": [{"name": name, "user": {"token": "none"}}],
+            "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
+            "current-context": name,
+        }
+        self.kubeconfig = json.dumps(kubeconfig).encode()

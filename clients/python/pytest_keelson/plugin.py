@@ -7,13 +7,14 @@ import pytest
 
 from ._cluster import Cluster, start_cluster
 from ._control import KeelsonError
-from ._isolation import isolate
+from ._isolation import configure
 from ._types import ClusterOptions
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Register the option."""
-    parser.addini("keelson_isolate", "let the default kubeconfig lead only to test clusters", "bool", default=False)
+    text = "let the default kubeconfig lead only to test clusters (default: while one runs)"
+    parser.addini("keelson_isolate", text, "bool", default="unset")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -34,11 +35,11 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 
 def _isolate_if_asked(config: pytest.Config) -> None:
-    if config.getini("keelson_isolate"):
-        try:
-            isolate()
-        except KeelsonError as error:
-            raise pytest.UsageError(str(error)) from None
+    value = config.getini("keelson_isolate")
+    try:
+        configure(None if value == "unset" else bool(value))
+    except KeelsonError as error:
+        raise pytest.UsageError(str(error)) from None
 
 
 @pytest.fixture

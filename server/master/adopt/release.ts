@@ -7,6 +7,7 @@ import {
   type Release,
   UNRECORDED_RELEASE,
 } from '../../../apiserver/scheme/releases.ts';
+import { shell } from '../../../base/shell-word.ts';
 import type { Findings } from '../../kubeadm/findings.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import type { Component, Manifest } from '../../kubeadm/manifests.ts';
@@ -36,7 +37,7 @@ export function checkVersion({ apiServer, release, kept }: Adopted, findings: Fi
   const closest = closestTo(apiServer);
   const { oldestMinor } = ADOPT_LIMITS;
   const range = `Keelson adopts Kubernetes 1.${oldestMinor} to ${NEWEST_RELEASE}`;
-  const advice = closest === release ? '' : `, or add --${RELEASE_FLAG}=${closest}`;
+  const advice = closest === release ? '' : `, or add ${shell`--${RELEASE_FLAG}=${String(closest)}`}`;
   if (Number.isNaN(minor))
     findings.note('version', `the image ${apiServer.image} names no release; ${range}, and will serve ${release}`);
   else if (minor < oldestMinor || closest === undefined) findings.block('version', `this is 1.${minor}, but ${range}`);

@@ -166,6 +166,7 @@ function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<P
     yield problemOf('peer-disconnected', `${name} has no connection to ${nameOf(peer)}`, remedyIfSkipped(cluster));
   if (member.hasShortage)
     yield problemOf('no-space', `${name} is running out of space`, 'read its log, and free disk space or memory');
+  if (member.isOpenByDefault) yield problemOf('member-open', `${name} serves the network without authentication`);
   if (member.isDiskSlow) yield problemOf('slow-disk', `the disk of ${name} is too slow for a leader`);
   if (quotaShare > STATUS_LIMITS.quotaShare)
     yield problemOf('quota', `${name} uses ${Math.round(quotaShare * 100)} % of its quota`);

@@ -167,6 +167,8 @@ export interface MemberMetrics {
   /** The IDs of the members to which it has no connection. */
   readonly disconnected?: readonly string[];
   readonly isDiskSlow?: boolean;
+  /** Whether an earlier image's default lets anyone on the network use it. */
+  readonly isOpenByDefault?: boolean;
   /** On the leader, the entries that each follower lacks, by ID. */
   readonly followerLag?: Readonly<Record<string, number>>;
   readonly backup?: BackupStatus | undefined;

@@ -34,6 +34,11 @@ export const PROBLEMS = {
     actions: ['restart'],
     remedy: 'check its disk, network and log; restart it if it does not catch up',
   },
+  'member-open': {
+    alert: 'KeelsonMemberOpen',
+    remedy:
+      'give its clients a password, and start its container with ETCD_ROOT_PASSWORD_FILE=FILE; to keep it open, start it with ALLOW_NONE_AUTHENTICATION=yes',
+  },
   'slow-disk': { alert: 'EtcdSlowDisk', remedy: 'stop other users of the disk, or use a faster one' },
   learner: {
     alert: 'KeelsonLearnerLeft',

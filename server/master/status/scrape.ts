@@ -62,6 +62,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
       text.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".*\} 0$/gm),
       ([, id = '']) => id,
     ),
+    ...(numberOf(text, 'keelson_open_by_default') === 1 && { isOpenByDefault: true }),
     isDiskSlow: numberOf(text, 'keelson_disk_slow') === 1,
     followerLag: Object.fromEntries(samplesOf(text, 'keelson_follower_lag_entries')),
     backup: parseBackup(text),

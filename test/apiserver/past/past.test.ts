@@ -371,6 +371,19 @@ describe('undelete after the cluster has moved on', () => {
     });
   });
 
+  it('revives a token that was deleted on its own only on request', async () => {
+    const since = await cluster.revision();
+    await cluster.remove(`${core('later', 'secrets')}/bot`);
+    const selection = { namespace: 'later', since };
+    assert.match(JSON.stringify((await cluster.ask('undelete', selection)).body), /skipped.*--allow-tokens/);
+    assert.match(
+      JSON.stringify((await cluster.ask('revert', { namespace: 'later', to: since })).body),
+      /--allow-tokens/,
+    );
+    assert.deepEqual(await cluster.undelete({ ...named('secrets', 'bot'), dryRun: 'All' }), ['secrets/bot restored']);
+    assert.deepEqual(await cluster.undelete({ ...selection, allow: 'tokens' }), ['secrets/bot restored']);
+  });
+
   it('advises to retain the volume of a terminating claim, which saves it', async () => {
     const claim = `${core('later', 'persistentvolumeclaims')}/data`;
     const since = await cluster.revision();

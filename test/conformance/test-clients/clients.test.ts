@@ -160,7 +160,12 @@ test("the manual's Python tests reach only their own clusters", TIMEOUT, async (
     [],
   );
 
+  const plain = ['-m', 'pytest', '-c', '/dev/null', '--rootdir=.', 'without_option.py'];
+  const byDefault = await run(withPytest, plain, { ...WAIT, env, cwd: at('suite') });
+  assert.equal(byDefault.code, 0, byDefault.stdout + byDefault.stderr);
+  assert.equal(decoy.connections(), 0);
+
   const control = [...args, '-o', 'keelson_isolate=false', 'test_isolation.py::test_without_a_cluster'];
   await run(withPytest, control, { ...WAIT, env, cwd: at('suite') });
-  assert.ok(decoy.connections() > 0, 'without the option, the test reaches the decoy');
+  assert.ok(decoy.connections() > 0, 'with the option off, the test reaches the decoy');
 });

@@ -229,6 +229,8 @@ test('a database whose damage a compaction has also hit can be replaced in the s
   await next.backend.write([{ op: 'put', space: 'meta', key: key('n'), value: key('new') }], { sync: true });
   assert.equal(text(await next.backend.get('meta', key('n'))), 'new');
   await next.close();
+  await BackendDirectory.setAside(nodeDisk, directory, store);
+  assert.deepEqual(await readdir(directory), ['CURRENT', 'damaged-2'], 'only the newest copy stays');
   await rm(directory, { recursive: true });
 });
 

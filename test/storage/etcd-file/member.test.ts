@@ -245,7 +245,7 @@ test('an interrupted restore starts over, and no member starts on its remains', 
   const options = { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false };
   const done = await restoreEtcdFile(config, realIo(), options);
   assert.equal(done.revision, hash.hashRevision);
-  assert.deepEqual(await readdir(dataDir), ['FORMAT', 'FOUNDING', 'backend', 'lost+found', 'wal']);
+  assert.deepEqual(await readdir(dataDir), ['DEFAULTS', 'FORMAT', 'FOUNDING', 'backend', 'lost+found', 'wal']);
 });
 
 test('a restore that was interrupted after writing all data is finished by the next start, wherever it stopped', async () => {
@@ -258,7 +258,7 @@ test('a restore that was interrupted after writing all data is finished by the n
     await mkdir(join(dataDir, 'restored'), { recursive: true });
     for (const each of inOrder.slice(0, i + 1)) await rename(join(dataDir, each), join(dataDir, 'restored', each));
     await (await takeDirectories(nodeDisk, config)).release();
-    assert.deepEqual(await readdir(dataDir), ['FORMAT', 'FOUNDING', 'backend', 'wal'], name);
+    assert.deepEqual(await readdir(dataDir), ['DEFAULTS', 'FORMAT', 'FOUNDING', 'backend', 'wal'], name);
   }
 });
 
