@@ -1,3 +1,4 @@
+import { Ages, type TimelineBases } from './ages.ts';
 import type { Archive, Timeline } from './archive.ts';
 import { isUnreadable } from './archive-error.ts';
 import { isLater } from './chains.ts';
@@ -26,16 +27,35 @@ export interface Pruning {
   readonly gaps: readonly string[];
 }
 
+export interface PruningOptions {
+  /** The time by the caller's clock, which may be wrong. */
+  readonly nowMs: number;
+  readonly timeline?: number | undefined;
+  /** A caller that prunes repeatedly passes the same, which saves listings. */
+  readonly ages?: Ages;
+}
+
 /** Decides what to delete, without changing anything. Errors: ArchiveError. */
 export async function planPruning(
   archive: Archive,
   retention: Retention,
-  { nowMs, timeline: only }: { readonly nowMs: number; readonly timeline?: number | undefined },
+  { nowMs, timeline: only, ages = new Ages(archive) }: PruningOptions,
 ): Promise<readonly Pruning[]> {
   const prunings: Pruning[] = [];
-  for (const timeline of await findTimelines(archive, only)) {
-    const bases = await archive.bases(timeline);
-    const anchor = await findAnchor(archive, timeline, basesBefore(bases, nowMs - retention.allMs, nowMs));
+  const timelines = await findTimelines(archive, only);
+  const all: TimelineBases[] = [];
+  for (const timeline of only === undefined ? timelines : await findTimelines(archive, undefined))
+    all.push({ timeline, bases: await archive.bases(timeline) });
+  for (const own of all.filter(({ timeline }) => only === undefined || timeline.number === only)) {
+    const { timeline, bases } = own;
+    const expired = basesBefore(bases, nowMs - retention.allMs, nowMs);
+    if (expired.length === 0) continue;
+    const ageOf = await ages.measure(own, all, nowMs);
+    const anchor = await findAnchor(
+      archive,
+      timeline,
+      expired.filter((base) => ageOf(base) >= retention.allMs),
+    );
     if (anchor === undefined) continue;
     const older = bases.slice(0, bases.indexOf(anchor));
     const kept = new Set([

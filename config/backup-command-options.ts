@@ -8,7 +8,7 @@ import type { Given } from './flag.ts';
 import { givenOf } from './flag.ts';
 import { NEW_MEMBER_FLAGS, RESTORE_FLAGS } from './snapshot-flags.ts';
 import { type RestoreSettings, restoreSettings } from './snapshot-options.ts';
-import type { ARCHIVE_SETTINGS } from './table/backup.ts';
+import { type ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
 import { type Flags, parseFlags } from './values.ts';
 
@@ -19,12 +19,16 @@ export function requiredArchive(flags: Flags<typeof ARCHIVE_SETTINGS>): ArchiveS
   return settings;
 }
 
-/** Errors: UsageError. */
-export function retentionOf(flags: Flags<typeof BACKUP_PRUNE_FLAGS>): Retention {
+/** Returns the cluster's retention, with the parts that the flags of a prune replace. Errors: UsageError. */
+export function pruneRetention(flags: Flags<typeof BACKUP_PRUNE_FLAGS>, cluster: Retention | undefined): Retention {
+  const allMs = flags.get('keep-all') ?? cluster?.allMs;
+  if (allMs === undefined)
+    throw new UsageError('--keep-all is required, because no setting backup-keep-all of masters is known');
+  const defaults = parseFlags(RETENTION_SETTINGS, {});
   return {
-    allMs: flags.get('keep-all'),
-    daily: flags.get('keep-daily'),
-    monthly: flags.get('keep-monthly'),
+    allMs,
+    daily: flags.get('keep-daily') ?? cluster?.daily ?? defaults.get('backup-keep-daily'),
+    monthly: flags.get('keep-monthly') ?? cluster?.monthly ?? defaults.get('backup-keep-monthly'),
   };
 }
 

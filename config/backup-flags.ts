@@ -8,14 +8,18 @@ export const BACKUP_VERIFY_FLAGS = { ...ARCHIVE_SETTINGS, ...TIMELINE } as const
 
 export const BACKUP_PRUNE_FLAGS = {
   ...ARCHIVE_SETTINGS,
-  'keep-all': { type: 'period', help: 'how long every point stays restorable', default: '7d' },
-  'keep-daily': { type: 'integer', min: 0, help: 'before that, the number of days that keep one base', default: '30' },
+  'keep-all': { type: 'period', help: "how long every point stays restorable (default: the masters' backup-keep-all)" },
+  'keep-daily': {
+    type: 'integer',
+    min: 0,
+    help: "before that, the number of days that keep one base (default: the masters' backup-keep-daily, or 30)",
+  },
   'keep-monthly': {
     type: 'integer',
     min: 0,
-    help: 'before that, the number of months that keep one base',
-    default: '12',
+    help: "before that, the number of months that keep one base (default: the masters' backup-keep-monthly, or 12)",
   },
+  'allow-data-loss': { type: 'switch', help: "delete points that the masters' retention keeps, without asking" },
   ...TIMELINE,
   ...DRY_RUN,
 } as const;

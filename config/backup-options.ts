@@ -6,7 +6,7 @@ import type { Retention } from '../backup/prune.ts';
 import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
 import { readBytes } from './files.ts';
 import type { Settings } from './settings.ts';
-import type { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS } from './table/backup.ts';
+import type { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
 import type { Flags } from './values.ts';
 
@@ -66,9 +66,14 @@ export function backupSettings(settings: Settings, environment: Environment): Ar
   // Elsewhere 0 often means no limit, and here it would delete all history.
   if (allMs === 0)
     throw new UsageError('--backup-keep-all must be positive; omit it to keep everything', 'backup-keep-all');
-  const daily = settings.get('backup-keep-daily');
-  const monthly = settings.get('backup-keep-monthly');
-  return { ...archive, retention: { allMs, daily, monthly } };
+  return { ...archive, retention: retentionOf(settings) };
+}
+
+/** Returns the retention, or undefined if everything is kept. */
+export function retentionOf(settings: Flags<typeof RETENTION_SETTINGS>): Retention | undefined {
+  const allMs = settings.get('backup-keep-all');
+  if (allMs === undefined) return undefined;
+  return { allMs, daily: settings.get('backup-keep-daily'), monthly: settings.get('backup-keep-monthly') };
 }
 
 /** Applies --backup-encryption to an archive that will be written. Errors: UsageError. */

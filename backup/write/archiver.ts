@@ -274,10 +274,7 @@ export class Archiver {
   /** After a jump of the clock, the next segment or heartbeat is due at once, so that the archive shows the jump. */
   #watchClock(): void {
     const offsetMs = this.#clock.wallMs() - this.#clock.nowMs();
-    if (Math.abs(offsetMs - this.#clockOffsetMs) > CLOCK_LIMITS.stepMs) {
-      this.#segmentAtMs = Number.NEGATIVE_INFINITY;
-      this.#keeper.distrustClock();
-    }
+    if (Math.abs(offsetMs - this.#clockOffsetMs) > CLOCK_LIMITS.stepMs) this.#segmentAtMs = Number.NEGATIVE_INFINITY;
     this.#clockOffsetMs = offsetMs;
   }
 

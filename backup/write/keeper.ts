@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '../../io/interfaces.ts';
+import { Ages } from '../ages.ts';
 import type { Archive } from '../archive.ts';
 import { type Files, FileUploader } from '../files.ts';
 import type { ArchiverLimits } from '../limits.ts';
@@ -31,20 +32,21 @@ export class Keeper {
   readonly #parts: KeeperParts;
   readonly #scrubber: Scrubber;
   readonly #files: FileUploader | undefined;
-  readonly #pruneMs: number;
+  readonly #ages: Ages;
 
   constructor(parts: KeeperParts) {
     const { archive, files, limits, retention, createJob } = parts;
     this.#parts = parts;
     this.#scrubber = new Scrubber(archive, limits, parts.onBytes);
     this.#files = files !== undefined && archive.isEncrypted ? new FileUploader(archive, files) : undefined;
-    this.#pruneMs = Math.min(limits.pruneMs, Math.max(limits.segmentMs, retention?.allMs ?? 0));
+    this.#ages = new Ages(archive);
+    const pruneMs = Math.min(limits.pruneMs, Math.max(limits.segmentMs, retention?.allMs ?? 0));
     this.jobs = {
       audit: createJob('audit', limits.auditMs, limits.filesMs),
       files: createJob('files', limits.filesMs, limits.filesMs),
-      prune: createJob('prune', this.#pruneMs, limits.auditMs),
+      prune: createJob('prune', pruneMs, limits.auditMs),
     };
-    this.distrustClock();
+    this.jobs.prune.delay(pruneMs);
   }
 
   /** Starts the jobs that are due. A chain that is about to be replaced is not audited. */
@@ -62,11 +64,6 @@ export class Keeper {
   renewFiles(): void {
     this.#files?.forget();
     this.jobs.files.delay(0);
-  }
-
-  /** Postpones pruning, because a clock that is ahead makes everything look old. */
-  distrustClock(): void {
-    this.jobs.prune.delay(this.#pruneMs);
   }
 
   /** Forgets the results, because the member no longer leads. Its next term begins with an audit. */
@@ -97,7 +94,7 @@ export class Keeper {
 
   async #prune(retention: Retention): Promise<void> {
     const { archive, clock, logger } = this.#parts;
-    for (const pruning of await planPruning(archive, retention, { nowMs: clock.wallMs() })) {
+    for (const pruning of await planPruning(archive, retention, { nowMs: clock.wallMs(), ages: this.#ages })) {
       await prune(archive, pruning);
       const { timeline, objects, anchor } = pruning;
       logger.info({ timeline: timeline.number, objects: objects.length, keptFrom: anchor.name }, 'pruned the archive');

@@ -69,7 +69,7 @@ export const CHANGES = {
   'rescue-volume': rescueVolume,
   prune: async (life, run) => {
     await life.run(['backup now', TIMEOUT]);
-    return succeeds(run(['backup prune', '--keep-all=1s', '--keep-daily=0', '--keep-monthly=0']));
+    return succeeds(run(['backup prune', '--keep-all=1s', '--keep-daily=0', '--keep-monthly=0', '--allow-data-loss']));
   },
 } satisfies Record<string, Procedure>;
 

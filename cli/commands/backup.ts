@@ -14,6 +14,7 @@ import type { Table } from '../../config/setting.ts';
 import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { EXIT } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import { terminalUser } from '../../io/node/terminal.ts';
 import type { Report } from '../../server/backup/reports.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
@@ -31,7 +32,8 @@ interface Subcommand {
   readonly flags: Table;
   /** Whether a master's --data-dir may name the archive. */
   readonly takesMaster?: boolean;
-  run(archive: Archive, given: Given): Promise<Report>;
+  /** `selection` has the flags that have selected the archive. */
+  run(archive: Archive, given: Given, selection: Given): Promise<Report>;
 }
 
 const options = () => import('../../config/backup-command-options.ts');
@@ -93,15 +95,21 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     name: 'backup prune',
     summary: 'delete old objects, keeping fewer points with age',
     description:
-      'Deletes the log before the retained period and thins out the older bases. It never deletes an object that a retained point needs, and may run while the cluster writes.',
+      'Deletes the log before the retained period and thins out the older bases. The retention is that of the masters that write the archive, unless flags replace it. It never deletes an object that a retained point needs, and may run while the cluster writes.',
     examples: ['prune --backup-url s3://backups/prod --keep-all 3d --dry-run'],
     flags: BACKUP_PRUNE_FLAGS,
     takesMaster: true,
-    async run(archive, given) {
+    async run(archive, given, selection) {
       const flags = parseFlags(BACKUP_PRUNE_FLAGS, given);
-      const retention = (await options()).retentionOf(flags);
-      const scope = { timeline: flags.get('timeline'), isDryRun: flags.get('dry-run') };
-      return (await deletions()).pruneReport(archive, retention, scope);
+      const { pruneRetention } = await options();
+      const { warn } = await localHost();
+      return (await deletions()).pruneReport(archive, {
+        timeline: flags.get('timeline'),
+        isDryRun: flags.get('dry-run'),
+        local: (await import('../flags/drill-options.ts')).findArchiveSource(selection),
+        choose: (ofCluster) => pruneRetention(flags, ofCluster),
+        consent: { flag: '--allow-data-loss', isGiven: flags.get('allow-data-loss'), ask: terminalUser(), warn },
+      });
     },
   },
   {
@@ -141,12 +149,12 @@ function followCommand(exit: (code: number) => void): Command {
   const command = leafCommand('backup follow')
     .summary('back up a real etcd continuously, by a watch')
     .description(
-      'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. It compares its copy with the store before it continues, and starts a new timeline after a rollback or a restore. A watch does not report changes of users and roles, leases without keys, or compactions. Members of Keelson take --backup-url instead.',
+      'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. It compares its copy with the store before it continues, and starts a new timeline after a rollback, a restore, or a change of users or roles. Members of Keelson take --backup-url instead.',
     );
   const given = addSettings(command, BACKUP_FOLLOW_FLAGS);
   command.addHelpText(
     'after',
-    '\nExample:\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd',
+    '\nExample:\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd \\\n    --backup-key-file backup.key',
   );
   return command.allowExcessArguments(false).action(async () => {
     const { followSettings } = await import('../flags/follow-options.ts');
@@ -169,7 +177,7 @@ function commandOf(
       : (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
     const { withArchive } = await import('../../server/archive/open.ts');
     const { data, lines, isFailure } = await withArchive(settings, (archive) =>
-      run(archive, takesMaster ? givenOf(flags, given) : given),
+      run(archive, takesMaster ? givenOf(flags, given) : given, givenOf(DRILL_FLAGS, given)),
     );
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
     if (isFailure === true) exit(EXIT.failure);

@@ -45,6 +45,15 @@ export function findArchive(given: Given): ArchiveSettings {
   return flags.has('data-dir') ? archiveOf(given, readClusterSettings(flags.get('data-dir'))) : requiredArchive(flags);
 }
 
+/** Returns the settings of the master that names the archive, unless a flag does. Errors: UsageError. */
+export function findArchiveSource(given: Given): ClusterSettings | undefined {
+  const flags = parseFlags(DRILL_FLAGS, withMaster(given));
+  if (!flags.has('data-dir')) return undefined;
+  const cluster = readClusterSettings(flags.get('data-dir'));
+  const isOwn = textIn(cluster?.values ?? {}, 'backup-url') === archiveOf(given, cluster).url;
+  return isOwn || !flags.has('backup-url') ? cluster : undefined;
+}
+
 /** Adds this machine's master, if there is one and no flag selects an archive. */
 function withMaster(given: Given): Given {
   if (given.has('data-dir') || given.has('backup-url')) return given;

@@ -1,14 +1,20 @@
+import { isDeepStrictEqual } from 'node:util';
+import { Ages } from '../../backup/ages.ts';
 import type { Archive } from '../../backup/archive.ts';
+import { isDamage } from '../../backup/archive-error.ts';
 import { pointText } from '../../backup/format/names.ts';
 import { ARCHIVER_LIMITS, CLOCK_LIMITS } from '../../backup/limits.ts';
-import { listTimeline, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
+import { listTimeline, type Pruning, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
 import { findTimelines } from '../../backup/read/plan.ts';
 import { findRunningSource, type SourceWatch } from '../../backup/read/source.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
+import { type Consent, requireConsent } from '../../config/consent.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { progressOf, TERMINAL, whileWaiting } from '../archive/progress.ts';
+import type { ClusterSettings } from '../master/state/settings/values.ts';
 import { bytesOf, pointData, type Report } from './reports.ts';
+import { findClusterRetention } from './retention.ts';
 
 /** The flags of a command that changes an archive. */
 export interface Scope {
@@ -16,15 +22,36 @@ export interface Scope {
   readonly isDryRun: boolean;
 }
 
-/** Runs `keelson backup prune`. Errors: ArchiveError. */
-export async function pruneReport(
-  archive: Archive,
-  retention: Retention,
-  { timeline: only, isDryRun }: Scope,
-  host = TERMINAL,
-): Promise<Report> {
-  const planned = planPruning(archive, retention, { nowMs: host.clock.wallMs(), timeline: only });
-  const prunings = await whileWaiting('Checking what must be kept', planned, host);
+export interface PruneRequest extends Scope {
+  /** The settings of the master whose directory has named the archive. */
+  readonly local?: ClusterSettings | undefined;
+  /** Returns the retention to apply, given that of the cluster. Errors: UsageError. */
+  choose(ofCluster: Retention | undefined): Retention;
+  readonly consent: Consent;
+}
+
+/** Runs `keelson backup prune`. Errors: ArchiveError; UsageError; ExitError without the consent to a loss. */
+export async function pruneReport(archive: Archive, request: PruneRequest, host = TERMINAL): Promise<Report> {
+  const { timeline: only, isDryRun, local, consent } = request;
+  const options = { nowMs: host.clock.wallMs(), timeline: only, ages: new Ages(archive) };
+  const plan = (retention: Retention): Promise<readonly Pruning[]> =>
+    whileWaiting('Checking what must be kept', planPruning(archive, retention, options), host);
+  // If the cluster's retention cannot be read, the flags must give one, and the user must accept a possible loss.
+  const ofCluster = findClusterRetention(archive, local);
+  const retention = request.choose(
+    await ofCluster.catch((error: unknown) => (isDamage(error) ? undefined : Promise.reject(error))),
+  );
+  const prunings = await plan(retention);
+  const findLosses = async (): Promise<readonly string[]> => {
+    const kept = await ofCluster;
+    if (kept === undefined || isDeepStrictEqual(kept, retention)) return [];
+    const expired = new Set((await plan(kept)).flatMap(({ objects }) => objects.map(({ name }) => name)));
+    const lost = prunings.flatMap(({ objects }) => objects).filter(({ name }) => !expired.has(name));
+    return lost.length === 0
+      ? []
+      : [`this deletes ${counted(lost.length, 'object')} that the cluster's backup-keep settings retain`];
+  };
+  if (prunings.length > 0) await requireConsent({ ...consent, isGiven: consent.isGiven || isDryRun }, findLosses);
   if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting', host));
   const lines = prunings.map(
     ({ timeline, anchor, objects }) =>

@@ -91,9 +91,8 @@ test('a revision that two timelines reached in different ways needs --timeline',
 test('a base with a wrong time neither deletes retained points nor stops pruning', async () => {
   const archive = archiveOn(new MemoryStore());
   const timeline = await begin(archive, 1, pointAt(1, 0));
-  for (const [i, days] of [999, 1, 9, -999, 10].entries())
-    await archive.write(timeline, baseName(1, pointAt(i + 2, days * DAY_S)), []);
-  const retention = { allMs: 7 * DAY_S * 1000, daily: 0, monthly: 0 };
-  const [pruning] = await planPruning(archive, retention, { nowMs: ms(10 * DAY_S) });
+  for (const [i, seconds] of [999, 1, 9, -999, 10].entries())
+    await archive.write(timeline, baseName(1, pointAt(i + 2, seconds)), []);
+  const [pruning] = await planPruning(archive, { allMs: 7000, daily: 0, monthly: 0 }, { nowMs: ms(10) });
   assert.equal(pruning?.anchor.index, 3);
 });

@@ -47,7 +47,7 @@ const WHILE_RUNNING: Rows = {
   'backup forget': [''],
   'backup now': [''],
   'controllers resume': [''],
-  'backup prune': [ARCHIVE],
+  'backup prune': [`${ARCHIVE} --keep-all=7d`],
   'backup repair': [ARCHIVE],
   'backup remove': [`${ARCHIVE} --timeline=1`, /timeline/],
   'snapshot save': ['../home/saved.db'],

@@ -116,8 +116,12 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
     report(invoked, (archive) =>
       pruneReport(
         archive,
-        { allMs: 1000, daily: 0, monthly: 0 },
-        { ...FOR_REAL, timeline: undefined },
+        {
+          ...FOR_REAL,
+          timeline: undefined,
+          choose: () => ({ allMs: 1000, daily: 0, monthly: 0 }),
+          consent: { flag: '--allow-data-loss', isGiven: true, ask: undefined, warn: invoked.print },
+        },
         invoked.machine,
       ),
     ),
