@@ -31,7 +31,7 @@ export const ARCHIVER_LIMITS = {
   /** One audit in so many lists all timelines in any case, and one in so many the logs of earlier timelines. */
   auditsPerListing: 60,
   auditsPerRival: 10,
-  /** How often the leader applies the retention, at most. Its clock must have been steady for as long. */
+  /** How often the leader applies the retention, at most. */
   pruneMs: 3_600_000,
   /** How often a follower checks the archive. It uploads entries itself that the leader has left for this long. */
   followerMs: 10_000,
@@ -135,6 +135,8 @@ export const MIRROR_LIMITS = {
   /** How often the store is asked for its revision, and how long the answer shows that the copy is current. */
   probeMs: 1000,
   freshMs: 5000,
+  /** How often the store is asked whether its users and roles have changed. Each change costs a snapshot. */
+  authMs: 10_000,
   /** A watch is replaced if the store is ahead and the copy has not moved for this long. */
   silenceMs: 15_000,
   /** The minimum time between two removals of leases without keys. */

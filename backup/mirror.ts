@@ -33,6 +33,8 @@ export interface MirrorOptions {
   readonly clusterId: bigint;
   /** A copy that is behind this revision comes from an outdated data directory. */
   readonly archivedRevision: number;
+  /** Reports whether the store's users or roles differ from the copy's. It is called at each probe. */
+  readonly hasOtherAuth?: () => Promise<boolean>;
   readonly signal: AbortSignal;
 }
 
@@ -136,6 +138,7 @@ export class Mirror {
       const reached = [now, goal].find((each) => each !== undefined && each.revision <= this.#member.machine.revision);
       if (reached !== undefined) source.confirm(reached.atMs);
       if (reached !== undefined || goal === undefined) goal = now;
+      if (await this.#options.hasOtherAuth?.()) throw new OutOfStep('its users or roles have changed');
       await sleep(this.#clock, MIRROR_LIMITS.probeMs, signal);
     }
   }

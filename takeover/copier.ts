@@ -67,10 +67,8 @@ export class Copier {
   }
 
   /** Reports whether the copy has etcd's current users and roles. */
-  async hasSameAuth(): Promise<boolean> {
-    const { enabled, authRevision } = await this.#kv.call(AuthService.AuthStatus, {}, this.#call);
-    const { auth } = this.#member.machine;
-    return auth.enabled === enabled && auth.revision === authRevision;
+  hasSameAuth(): Promise<boolean> {
+    return hasSameAuth(this.#member, this.#kv, this.#call);
   }
 
   /** Copies users and roles if they have changed. Only a snapshot has the hashes of the passwords. */
@@ -97,6 +95,13 @@ export class Copier {
     if (grantedTTL === 0) this.#fetched.delete(ID);
     return { ID, TTL: grantedTTL };
   }
+}
+
+/** Reports whether a member has the current users and roles of the etcd that it copies. Errors: StoreError. */
+export async function hasSameAuth(copy: Member, kv: GrpcClient, call: CallOptions): Promise<boolean> {
+  const { enabled, authRevision } = await kv.call(AuthService.AuthStatus, {}, call);
+  const { auth } = copy.machine;
+  return auth.enabled === enabled && auth.revision === authRevision;
 }
 
 function* windowsOf<T>(items: readonly T[]): Generator<readonly T[]> {

@@ -7,7 +7,7 @@ import { MirrorSource } from '../../backup/mirror-source.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { EXIT } from '../../config/usage-error.ts';
-import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import { connectGrpcClient, connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { every, sleep } from '../../io/timers.ts';
@@ -18,6 +18,7 @@ import { createLogger, type Logger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { type Ending, runUntilStopped } from '../../server/process/shutdown.ts';
 import type { FollowSettings } from '../flags/follow-options.ts';
+import { watchAuth } from './follow-auth.ts';
 import { openCopy } from './follow-copy.ts';
 import { type FollowParts, problemOf, serveStatus } from './follow-status.ts';
 
@@ -41,10 +42,6 @@ export async function follow(settings: FollowSettings): Promise<number> {
   const stopServing = await serveStatus(settings.metricsUrls, parts);
   await nodeDisk.makeDirectory(dataDir);
   const lock = await nodeDisk.lock(dataDir);
-  logger.info(
-    {},
-    'a watch does not report changes of users and roles, leases without keys, or compactions: the archive lacks them',
-  );
   const stopReminding = every(nodeClock, MIRROR_LIMITS.reminderMs, () => {
     const reason = problemOf(parts);
     if (reason !== undefined) logger.error({ reason }, 'the backup is unhealthy');
@@ -89,7 +86,11 @@ async function copyOnce({ settings, parts, logger, signal }: Following): Promise
   const { member, archivedRevision } = await withArchive(settings.archive, (archive) =>
     openCopy({ settings, archive, clusterId, logger }),
   );
-  const mirror = new Mirror(member, { source, clusterId, archivedRevision, signal });
+  const kv = connectGrpcClient(settings.connection);
+  const hasChanged = watchAuth(member, { kv, logger, signal });
+  // If users change all the time, each copy must still reach the archive.
+  const hasOtherAuth = async (): Promise<boolean> => archiver.status().revision > 0 && (await hasChanged());
+  const mirror = new Mirror(member, { source, clusterId, archivedRevision, hasOtherAuth, signal });
   // An orderly stop uploads everything, or the next start would leave a gap.
   const isInContact = (): boolean => source.isCurrent || (signal.aborted && source.failure === undefined);
   // Any object records that the store had its state at that time. Without contact, only copied writes are uploaded.
@@ -104,7 +105,7 @@ async function copyOnce({ settings, parts, logger, signal }: Following): Promise
     needsKey: settings.archive.needsKey,
   });
   parts.archiver = archiver;
-  const reason = await mirror.run();
+  const reason = await mirror.run().finally(() => kv.close());
   const failure = member.isRunning ? undefined : await member.ended;
   await member.stop();
   await archiver.close();

@@ -80,6 +80,15 @@ test('backup follow gives a real etcd an archive in which every revision equals 
   assert.equal((await archive.timelines()).length, 2);
   assert.deepEqual((await verifyArchive(archive)).problems, []);
 
+  // A watch does not report a new user.
+  follower = start(process.execPath, args);
+  const added = await run(client('ETCDCTL'), [`--endpoints=${etcd.clientUrls}`, 'user', 'add', 'newcomer:secret']);
+  assert.equal(added.code, 0, added.stderr);
+  const hasUser = async () =>
+    (await stateAt(archive, { type: 'latest' })).machine.auth.userNames().includes('newcomer');
+  await eventually('the user', hasUser, PATIENT);
+  assert.equal(await follower.stop(), 0);
+
   const file = join(folder.path, 'restored.db');
   const restore = await run(process.execPath, [
     KEELSON,
