@@ -5,6 +5,7 @@ export const SETUP_DEFAULTS = {
   'cluster-cidr': '10.244.0.0/16',
   addons: 'coredns,kube-proxy,flannel',
   'secrets-encryption': 'true',
+  'local-snapshot-interval': '12h',
   // A dead node's Pods leave their Services after this time. The balancer moves a kubelet in a third of it.
   'node-monitor-grace-period': '30s',
 } as const;

@@ -15,6 +15,7 @@ const EVICTS_BY_COUNT = {
   'member/auth/simple-tokens.ts': 'digests and the names of existing users, in the order of their expiry',
   'member/peers/peers.ts': 'member IDs',
   'member/background/auto-compactor.ts': 'revisions',
+  'server/master/backup/local-snapshots.ts': 'folders on disk, which also have a bound in bytes',
 };
 
 const EVICTION = /\.size >=?[^;{}]*\)\s*\{?\s*[\w.#]+\.(?:clear|delete)\(|const \[oldest\b|\.keys\(\)\.next\(\)/;

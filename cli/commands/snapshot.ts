@@ -2,7 +2,7 @@ import { chmod } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { shell } from '../../base/shell-word.ts';
-import type { Given } from '../../config/flag.ts';
+import { type Given, givenOf } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { importSettings, restoreSettings } from '../../config/snapshot-options.ts';
@@ -30,20 +30,29 @@ export function snapshotCommand(): Command {
     .addCommand(importCommand());
 }
 
+const KEYS_FLAG = {
+  'save-keys': {
+    type: 'switch',
+    help: 'on a master, also save the keys that a restore needs, in FILE.pki',
+    default: 'true',
+  },
+} as const;
+
 function saveCommand(): Command {
   const command = leafCommand('snapshot save')
     .summary('save a snapshot of a running member to a file')
     .description('Saves a snapshot of one running Keelson or etcd member to a file.')
     .argument('[file]', 'file to write; must not exist');
-  const given = addSettings(command, { ...SAVE_FLAGS, ...MASTER_DIRECTORY_FLAG });
+  const given = addSettings(command, { ...SAVE_FLAGS, ...MASTER_DIRECTORY_FLAG, ...KEYS_FLAG });
   command.addHelpText('after', '\nExample:\n  keelson snapshot save backup.db --endpoints http://127.0.0.1:2379');
   return command.allowExcessArguments(false).action(async (argument?: string) => {
     const file = requireFile(argument);
-    const settings = await (await import('../flags/snapshot-source.ts')).findSnapshotSource(given);
-    const { saveSnapshot, warnOfKeys } = await import('../run/snapshot-save.ts');
-    await saveSnapshot(file, settings);
-    await warnOfKeys(settings);
-    process.stdout.write(`Snapshot saved at ${file}\n`);
+    const savesKeys = parseFlags(KEYS_FLAG, givenOf(KEYS_FLAG, given)).get('save-keys');
+    const selection = new Map([...given].filter(([name]) => name !== 'save-keys'));
+    const origin = await (await import('../flags/snapshot-source.ts')).findSnapshotSource(selection);
+    await (await import('../run/snapshot-save.ts')).saveSnapshot(file, origin.connection);
+    const lines = savesKeys ? await (await import('../run/snapshot-keys.ts')).saveKeys(file, origin) : [];
+    process.stdout.write(`${[`Snapshot saved at ${file}`, ...lines].join('\n')}\n`);
   });
 }
 

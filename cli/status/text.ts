@@ -1,7 +1,7 @@
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { completeCommands, type Selection } from '../../server/master/status/advice.ts';
-import { describeBackup } from '../../server/master/status/backup.ts';
+import { describeBackup, describeLocalSnapshots } from '../../server/master/status/backup.ts';
 import type { MemberStatus, Observation, OtherStoreStatus } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
 import { columns } from '../run/columns.ts';
@@ -88,6 +88,9 @@ function* summaryLines(cluster: Observation): Iterable<string> {
   else if (members.some(({ role, keelsonVersion, backup }) => role === 'leader' && keelsonVersion && !backup))
     yield 'The leader has no --backup-url.';
   else if (members.some(({ keelsonVersion }) => keelsonVersion)) yield 'Backup: no status from a leader.';
+  if (backup?.proof?.proven)
+    yield "Key: the proof uses the masters' key. A restore needs your copy, which only a drill on another machine tests.";
+  yield* describeLocalSnapshots(members);
   for (const reason of new Set(notChecked.map((gap) => gap.reason))) {
     const subjects = notChecked.filter((gap) => gap.reason === reason).map(({ subject }) => subject);
     yield `Not checked: ${subjects.join(', ')} (${reason}).`;

@@ -75,6 +75,12 @@ export const MASTER_SETTINGS = settingsSection(
       normalize: (text: string) => text.toUpperCase(),
       modes: ['master'],
     }),
+    'local-snapshot-interval': cluster('backup', {
+      type: 'period',
+      help: 'until the cluster has an archive, how often each master saves a snapshot in its directory; 0 disables this',
+      default: '0',
+      modes: ['master'],
+    }),
     'secrets-encryption': cluster('encryption', {
       type: 'switch',
       onRestore: 'newest',

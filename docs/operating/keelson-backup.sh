@@ -8,4 +8,4 @@ mkdir -p "$directory"
 file=$directory/$(date -u +%Y%m%dT%H%M%SZ).db
 $keelson snapshot save "$file" ${BACKUP_ENDPOINT:+--endpoints "$BACKUP_ENDPOINT"}
 $keelson snapshot status "$file"
-printf '%s\n' "$directory"/*.db | sort -r | tail -n +15 | while read -r old; do rm -- "$old"; done
+printf '%s\n' "$directory"/*.db | sort -r | tail -n +15 | while read -r old; do rm -rf -- "$old" "$old.pki"; done

@@ -20,6 +20,9 @@ import { COPY_FILE } from '../master/state/settings/copy.ts';
 const ARCHIVED =
   /^(?:master|server)\/((?:pki\/|front-proxy\/)?\w[\w.-]*\.(?:crt|key|pub|pem)|(?:cluster|revoked)\.json)$/;
 
+/** Reports whether a backup includes the file with this path, which begins with its layout. */
+export const isArchived = (path: string): boolean => ARCHIVED.test(path);
+
 /** Reads the certificates and keys of a control plane. A directory that does not exist yet has none. */
 export async function readCertificates(
   { layout, path }: CertDirectory,
@@ -33,7 +36,7 @@ export async function readCertificates(
     });
     for (const name of names) {
       const archived = `${layout}/${folder}${name}`;
-      if (ARCHIVED.test(archived)) files.set(archived, await host.disk.readFile(join(path, folder, name)));
+      if (isArchived(archived)) files.set(archived, await host.disk.readFile(join(path, folder, name)));
     }
   }
   return layout === 'master' ? withoutDamage(files, pathsOf(dirname(path), host.files)) : files;
@@ -43,7 +46,7 @@ export async function readCertificates(
  * Returns a master's files as they should be. While that is unknown, it returns none, so the archive keeps the last set.
  * Errors: ExitError that names a damaged file.
  */
-function withoutDamage(files: Map<string, Uint8Array>, paths: MasterPaths): Files {
+export function withoutDamage(files: Map<string, Uint8Array>, paths: MasterPaths): Files {
   const text = (name: string): string => Buffer.from(files.get(`master/${name}`) ?? []).toString();
   const { authorities, hasSpare } = readKeys(paths);
   const records = [COPY_FILE, ...(files.has(`master/${REVOKED_FILE}`) ? [REVOKED_FILE] : [])];

@@ -117,15 +117,15 @@ test('masters share their settings, change them together, and are restored with 
     for (const { server } of masters) assert.ok(!server?.errors().includes(settings.keys.all[1].secret));
   });
 
-  await t.test('a snapshot needs the file that is named when it is saved', async () => {
+  await t.test('a snapshot needs the keys that are saved beside it', async () => {
     assert.match(
-      (await first.keelson('snapshot', 'save', at('snapshot.db'), `--data-dir=${first.dataDir}`)).stderr,
-      /pki\/cluster\.json/,
+      await output(first.keelson('snapshot', 'save', at('snapshot.db'), `--data-dir=${first.dataDir}`)),
+      /--pki \S+snapshot\.db\.pki$/m,
     );
     await Promise.all(masters.map(({ server }) => server?.stop()));
     await output(empty.keelson('snapshot', 'restore', at('snapshot.db'), '--data-dir=keelson-server/store'));
     assert.match((await empty.keelson('server', '--init', '--secrets-encryption')).stderr, /Copy pki\/cluster\.json/);
-    await copyFile(join(first.dataDir, 'pki', 'cluster.json'), join(empty.dataDir, 'pki', 'cluster.json'));
+    await copyFile(at('snapshot.db.pki/cluster.json'), join(empty.dataDir, 'pki', 'cluster.json'));
     await empty.start(['server', '--init']);
     assert.equal(await readSecret(empty), 'hidden');
     assert.doesNotMatch(await output(empty.keelson('config', 'get')), /backup/);

@@ -1,13 +1,17 @@
 /** The defaults of a new cluster, and those that an existing one keeps, on real processes. */
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { nodeHost } from '../../server/host/node.ts';
+import { LocalSnapshots } from '../../server/master/backup/local-snapshots.ts';
+import { machineAt, pathsOf, requireRecord } from '../../server/master/state/directory.ts';
+import { connectTo } from '../../server/master/state/store-client.ts';
 import { client, KEELSON, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { layOutMembers, memberFlags, startKeelson, startRealEtcd } from '../kit/etcd.ts';
-import { Machine } from '../kit/masters.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
 import { output, run, start } from '../kit/process.ts';
 import { LATEST_RELEASE } from '../kit/releases.ts';
 import { eventually } from '../kit/wait.ts';
@@ -98,7 +102,7 @@ test('--init encrypts a new cluster, and changes no existing one', LIMIT, async 
     await master.start();
   };
 
-  assert.match(await fresh.start(['server', '--init']), /Secrets are encrypted\. Keep a copy of /);
+  assert.match(await fresh.start(['server', '--init']), /Secrets are encrypted, with a key in /);
   await restart(fresh, previous);
   assert.deepEqual(await describe(fresh), ['37', true, true]);
   await fresh.server?.stop();
@@ -107,3 +111,74 @@ test('--init encrypts a new cluster, and changes no existing one', LIMIT, async 
   await restart(old, KEELSON);
   assert.deepEqual(await describe(old), ['36', false, undefined]);
 });
+
+test(
+  'a master without an archive keeps snapshots that restore it, and no restore ends a backup unnoticed',
+  LIMIT,
+  async (t) => {
+    const { path, stopFirst } = await folderOf(t);
+    const master = await Machine.onLoopback(join(path, 'master'));
+    stopFirst(() => master.server?.stop());
+    const keelson = (...words: readonly string[]) => master.keelson(...words, `--data-dir=${master.dataDir}`);
+    const untilStatus = (wanted: RegExp) =>
+      eventually(String(wanted), async () => wanted.test((await keelson('status')).stdout), WAIT);
+    const restore = async (file: string, pki: string, aside: string): Promise<void> => {
+      await master.server?.stop();
+      await rename(master.dataDir, join(path, aside));
+      await output(keelson('snapshot', 'restore', file, `--pki=${pki}`));
+      await master.start(['server', '--init']);
+      assert.equal((await master.send('GET', '/api/v1/namespaces/default/secrets/a')).body.data.a, btoa('b'));
+    };
+    await master.start(['server', '--init']);
+    await master.send('POST', '/api/v1/namespaces/default/secrets', {
+      metadata: { name: 'a' },
+      stringData: { a: 'b' },
+    });
+    await output(keelson('config', 'set', 'local-snapshot-interval=12h'));
+    await untilStatus(/No member has a --backup-url\.\nLocal snapshots: 1 on /);
+    await assertSnapshotsYield(master.dataDir, join(path, 'small-disk'));
+    const [name = ''] = await readdir(join(master.dataDir, 'local-snapshots'));
+    const saved = join(path, 'first', 'local-snapshots', name);
+    await restore(join(saved, 'snapshot.db'), join(saved, 'pki'), 'first');
+    for (const file of ['.', ...(await readdir(saved, { recursive: true }))])
+      assert.equal((await stat(join(saved, file))).mode & 0o077, 0, file);
+
+    const url = `backup-url=file://${path}/archive`;
+    assert.match((await keelson('config', 'set', url)).stderr, /a new archive needs a key/);
+    await output(keelson('config', 'set', url, 'backup-encryption=false'));
+    await untilStatus(/a restore FAILED .* lacks the keys of masters.*cannot restore the cluster/s);
+    await output(keelson('snapshot', 'save', join(path, 'saved.db')));
+    await restore(join(path, 'saved.db'), join(path, 'saved.db.pki'), 'second');
+    await untilStatus(/no backup since it was restored/);
+    await output(keelson('config', 'unset', 'backup-url'));
+    assert.doesNotMatch((await keelson('status')).stdout, /no backup since/);
+  },
+);
+
+/** Saves snapshots of a running master on a disk whose free space depends on their number. */
+async function assertSnapshotsYield(dataDir: string, root: string): Promise<void> {
+  const directory = join(root, 'local-snapshots');
+  await mkdir(directory, { recursive: true });
+  await writeFile(join(directory, 'foreign'), '');
+  const numbers = async () => (await readdir(directory)).flatMap((name) => Number.parseInt(name, 10) || []);
+  let capacity = Number.POSITIVE_INFINITY;
+  const freeDiskBytes = async () => ((await numbers()).length < capacity ? 2 ** 30 : 2 ** 20);
+  const openStorage = async () => ({ ...(await nodeHost.openStorage()), freeDiskBytes });
+  const machine = { ...machineAt({ ...nodeHost, openStorage }, root), pki: pathsOf(dataDir).pki };
+  const kv = connectTo(machine, [requireRecord(pathsOf(dataDir)).clientUrl]);
+  const logger = { info: () => undefined, warn: () => undefined };
+  let intervalMs = Number.MIN_VALUE;
+  const snapshots = new LocalSnapshots({ machine, kv, logger, intervalMs: () => intervalMs });
+  try {
+    for (let i = 0; i < 7; i++) await snapshots.reconcile();
+    assert.deepEqual(await numbers(), [3, 4, 5, 6, 7]);
+    [intervalMs, capacity] = [0, 4];
+    await snapshots.reconcile();
+    assert.deepEqual(await numbers(), [5, 6, 7]);
+    [intervalMs, capacity] = [Number.MIN_VALUE, 0];
+    await assert.rejects(snapshots.reconcile(), /would leave less than/);
+    assert.deepEqual([await numbers(), (await readdir(directory)).length], [[7], 2]);
+  } finally {
+    await kv.close();
+  }
+}

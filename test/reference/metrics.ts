@@ -9,6 +9,7 @@ import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { nodeHost } from '../../server/host/node.ts';
+import { localSnapshotMetrics } from '../../server/master/backup/local-snapshots.ts';
 import { proofMetrics } from '../../server/master/backup/reconcilers.ts';
 import { reconcilerMetrics } from '../../server/master/reconciler/reconciler.ts';
 import { CONFLICTS_METRIC } from '../../server/master/run/generation.ts';
@@ -91,6 +92,7 @@ async function collectOfMaster(cluster: Cluster, directory: string): Promise<str
     ...proofMetrics({ isProven: true, last: { ageMs: 0, tookMs: 0 } }),
     { ...PROBLEMS_METRIC, value: 0 },
     { ...LOST_ARCHIVE_METRIC, value: 0 },
+    ...localSnapshotMetrics({ count: 1, ageMs: 0 }),
     { ...CONFLICTS_METRIC, value: 0 },
   ]);
 }

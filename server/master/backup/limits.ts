@@ -30,6 +30,22 @@ export const PROOF_LIMITS = {
   reasonChars: 1000,
 } as const;
 
+/** The limits of a master's local snapshots. */
+export const SNAPSHOT_LIMITS = {
+  /** The oldest is deleted when there are more. */
+  count: 5,
+  /** The disk space that they leave to the store: at least this much, and this multiple of its size. */
+  freeDiskBytes: 256 * MIB,
+  freeStores: 2,
+  /** How often the schedule and the free space are checked, and after how many bytes while one is written. */
+  checkMs: 10_000,
+  checkBytes: 16 * MIB,
+  durationMs: 2 * 3_600_000,
+} as const;
+
+/** The start of the names of their metrics. */
+export const SNAPSHOT_METRIC = 'keelson_master_local_snapshot';
+
 /** The limits for archives that a cluster has left. */
 export const DEPARTURE_LIMITS = {
   /** The part of a log that is searched for an unfinished change of the URL. */

@@ -10,6 +10,7 @@ import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
 import type { Master } from '../state/master.ts';
 import { serveBases } from './bases.ts';
 import { PROOF_TIMES } from './limits.ts';
+import { LocalSnapshots } from './local-snapshots.ts';
 import { Prover } from './prover.ts';
 import { BASE_REQUEST, PROOF, type Verdict } from './records.ts';
 import type { Goal } from './verdict.ts';
@@ -27,7 +28,7 @@ export interface ProofAssignment {
 /** Tries a restore. It rejects if it reaches no verdict. */
 export type RunDrill = (assignment: ProofAssignment, signal: AbortSignal) => Promise<Verdict>;
 
-/** Lets a master prove its backup, and take the bases that are requested. */
+/** Lets a master prove its backup, take the bases that are requested, and save local snapshots. */
 export function backupReconcilers(
   master: Master,
   { kv, backup, addMetrics }: Pick<OpenMember, 'kv' | 'backup' | 'addMetrics'>,
@@ -72,7 +73,19 @@ export function backupReconcilers(
     await prover.tend();
     return prover.isAtRest || AGAIN;
   };
+  const snapshots = new LocalSnapshots({
+    machine,
+    kv,
+    logger,
+    // An archive without a key cannot restore the cluster, so it does not replace them.
+    intervalMs: () =>
+      master.record.state !== 'member' || backup.settings?.keys.length
+        ? 0
+        : master.settings.get('local-snapshot-interval'),
+  });
+  addMetrics(() => snapshots.metrics());
   return [
+    snapshots,
     serveBases(kv, backup),
     {
       name: 'backup-proof',

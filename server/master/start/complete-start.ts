@@ -34,7 +34,7 @@ export async function completeStart(
   if (record.state === 'founding' || record.move !== undefined)
     await adoptPeerUrl({ cluster: kv, clock: machine.clock }, record.peerUrl);
   if (record.state === 'founding' && settings.get('secrets-encryption'))
-    paragraphs.push(`Secrets are encrypted. Keep a copy of ${machine.pki}: a snapshot does not contain their key.`);
+    paragraphs.push(`Secrets are encrypted, with a key in ${machine.pki}.`);
   if (record.adoption?.stage === 'following')
     paragraphs.push(
       'etcd is still the store. When all masters run Keelson, run on one of them:',

@@ -78,6 +78,14 @@ export function describeBackup(backup: BackupStatus): readonly string[] {
   ];
 }
 
+/** Describes the masters' local snapshots in one sentence, if they have any. */
+export function describeLocalSnapshots(members: readonly MemberStatus[]): readonly string[] {
+  const places = members.flatMap(({ name, localSnapshots: saved }) =>
+    saved === undefined ? [] : `${saved.count} on ${name} (newest ${formatAge(saved.ageSeconds)} ago)`,
+  );
+  return places.length === 0 ? [] : [`Local snapshots: ${places.join(', ')}. They are lost with their machines.`];
+}
+
 /** Describes the last proof, and the attempts since. */
 function describeProof({ ageSeconds, last, prover, obstacle }: ProofObservation): string {
   const since = [

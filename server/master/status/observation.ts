@@ -172,6 +172,8 @@ export interface MemberMetrics {
   /** On the leader, the entries that each follower lacks, by ID. */
   readonly followerLag?: Readonly<Record<string, number>>;
   readonly backup?: BackupStatus | undefined;
+  /** The snapshots in a master's directory, and the age of the newest. Absent if there are none. */
+  readonly localSnapshots?: { readonly count: number; readonly ageSeconds: number };
   /** How far its clock is at least ahead of (positive) or behind that of this machine. */
   readonly clockOffsetSeconds?: number | undefined;
   /** The certificate of a master that expires first, with an ISO 8601 time. */

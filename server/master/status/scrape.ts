@@ -3,6 +3,7 @@ import { METRIC_PREFIX } from '../../../backup/write/status.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import type { ClientTls } from '../../../etcd-client/channel.ts';
 import type { Host } from '../../host/host.ts';
+import { SNAPSHOT_METRIC } from '../backup/limits.ts';
 import { FAILING_METRIC } from '../reconciler/reconciler.ts';
 import { MEMBER_NAME } from '../state/keys/credentials.ts';
 import { STATUS_LIMITS } from './limits.ts';
@@ -52,6 +53,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
   const liveBytes = numberOf(text, 'keelson_quota_used_bytes');
   const usedBytes = liveBytes ?? numberOf(text, 'etcd_mvcc_db_total_size_in_bytes') ?? 0;
   const failingReconcilers = samplesOf(text, FAILING_METRIC.name).flatMap(([name, value]) => (value === 1 ? name : []));
+  const [count, ageSeconds = 0] = ['s', '_age_seconds'].map((name) => numberOf(text, SNAPSHOT_METRIC + name));
   const exits = new Map(samplesOf(text, 'keelson_master_part_last_exit_timestamp_seconds'));
   return {
     keelsonVersion: samplesOf(text, 'keelson_build_info')[0]?.[0],
@@ -66,6 +68,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
     isDiskSlow: numberOf(text, 'keelson_disk_slow') === 1,
     followerLag: Object.fromEntries(samplesOf(text, 'keelson_follower_lag_entries')),
     backup: parseBackup(text),
+    ...(count !== undefined && { localSnapshots: { count, ageSeconds } }),
     ...(failingReconcilers.length > 0 && { failingReconcilers }),
     restarts: samplesOf(text, 'keelson_master_part_restarts_total')
       .filter(([, count]) => count > 0)
