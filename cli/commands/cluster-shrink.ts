@@ -27,6 +27,12 @@ const SHRINK_FLAGS = {
   },
   'old-template': { type: 'text', value: 'ID', help: 'skip that check if this equals --new-template' },
   'skip-silent': { type: 'switch', help: 'pass that check if no member that responds is in a quorum' },
+  'new-requests': {
+    type: 'text',
+    value: 'LINES',
+    help: 'like --skip-silent, if --old-declaration lacks one of these requests for a restore or recovery',
+  },
+  'old-declaration': { type: 'text', value: 'LINES', help: 'the declaration that the members have now' },
   'dry-run': { type: 'switch', help: 'print the members that would be removed' },
 } as const;
 
@@ -49,9 +55,11 @@ Example:
     if (flags.get('to') === '') throw new UsageError('--to is needed');
     const declared = clusterOf(flags.get('to'), 'to');
     const isSecure = declared.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
-    const stray = (['old-template', 'skip-silent'] as const).find((name) => flags.has(name));
+    const stray = (['old-template', 'skip-silent', 'new-requests', 'old-declaration'] as const).find((name) =>
+      flags.has(name),
+    );
     if (stray !== undefined && !flags.has('new-template')) throw new UsageError(`--${stray} needs --new-template`);
-    const [{ createNodeNetwork }, { checkRollout }, { shrinkCluster }] = await Promise.all([
+    const [{ createNodeNetwork }, { checkRollout, hasNewRequest }, { shrinkCluster }] = await Promise.all([
       import('../../io/node/network.ts'),
       import('../../server/declared/rollout.ts'),
       import('../../server/declared/shrink.ts'),
@@ -62,7 +70,7 @@ Example:
       await checkRollout(io, {
         declared,
         timeoutMs: flags.get('timeout'),
-        skipsSilent: flags.get('skip-silent'),
+        skipsSilent: flags.get('skip-silent') || hasNewRequest(flags.get('new-requests'), flags.get('old-declaration')),
         print: printLine,
       });
     await shrinkCluster(io, {

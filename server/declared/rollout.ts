@@ -24,7 +24,7 @@ export type Role = 'healthy' | 'down' | 'learner' | 'new';
 type Verdict = { readonly safe: string; readonly mayChange?: boolean } | { readonly obstacle: string };
 
 const REMEDY =
-  'Nothing was changed. If the repair needs this upgrade, set updateStrategy to OnDelete in the chart, and delete only the Pods that are down (docs/replacing/containers.md#repair-a-member-that-is-down)';
+  'Nothing was changed. If the repair needs these values, upgrade to them and set updateStrategy to OnDelete in the chart, and delete only the Pods that are down (docs/replacing/containers.md#repair-a-member-that-is-down)';
 
 /** Returns once the members can be restarted from the last to the first, or have no quorum. Errors: ExitError. */
 export async function checkRollout(io: PeerIo, options: RolloutOptions): Promise<void> {
@@ -35,6 +35,12 @@ export async function checkRollout(io: PeerIo, options: RolloutOptions): Promise
     return verdict.mayChange === true && !isLast ? pending() : verdict.safe;
   });
   options.print(safe);
+}
+
+/** Reports whether some lines of a declaration request a restore or recovery that is not left over from an earlier one. */
+export function hasNewRequest(requests: string, oldDeclaration: string): boolean {
+  const old = oldDeclaration.split('\n');
+  return requests.split('\n').some((line) => line !== '' && !old.includes(line));
 }
 
 /**
@@ -73,7 +79,7 @@ async function judge(io: PeerIo, options: RolloutOptions): Promise<Verdict> {
   if (needed === undefined) return { safe: 'the members can restart one at a time' };
   const missing = peers.filter((_, position) => position < needed && roles[position] !== 'healthy');
   return {
-    obstacle: `the upgrade would restart ${declared[needed]?.name}, which the quorum needs: ${describe(missing)}. Repair that first`,
+    obstacle: `the update would restart ${declared[needed]?.name}, which the quorum needs: ${describe(missing)}. Repair that first`,
   };
 }
 
@@ -85,7 +91,7 @@ function judgeWithoutQuorum(peers: readonly Peer[], { skipsSilent }: RolloutOpti
   if (atMost(({ memberId }) => memberId !== 0n) < majority) return { safe };
   if (skipsSilent || atMost(({ leader }) => leader !== 0n) < majority) return { safe, mayChange: true };
   return {
-    obstacle: `cannot tell whether the upgrade would end a quorum: ${describe(peers)}. Check the network and the peer certificate, or repair these members`,
+    obstacle: `cannot tell whether the update would end a quorum: ${describe(peers)}. Check the network and the peer certificate, or repair these members`,
   };
 }
 

@@ -27,6 +27,19 @@
 {{- join "," $members }}
 {{- end }}
 
+{{/* The lines of the declaration that request a restore or a recovery. */}}
+{{- define "keelson.requests" -}}
+{{- with .Values.restore.to }}
+restore-to: {{ include "keelson.text" . | quote }}
+{{- end }}
+{{- with .Values.restore.fromTimeline }}
+restore-from-timeline: {{ include "keelson.text" . | quote }}
+{{- end }}
+{{- with .Values.recoverAt }}
+recover-at: {{ include "keelson.text" . | quote }}
+{{- end }}
+{{- end }}
+
 {{- define "keelson.peerSecret" -}}
 {{ .Values.tls.peer.existingSecret | default (printf "%s-peer" (include "keelson.name" .)) }}
 {{- end }}

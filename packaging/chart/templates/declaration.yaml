@@ -5,19 +5,13 @@ metadata:
   name: {{ include "keelson.name" . }}-declaration
   {{- include "keelson.metadata" . | nindent 2 }}
 data:
-  # The Job before the next upgrade compares it with its own.
+  # The Job before the next upgrade or rollback compares it with its own.
   template: {{ include "keelson.templateId" . | quote }}
   # A change restarts no Pod.
   declaration.yaml: |
     initial-cluster: {{ include "keelson.members" . | quote }}
-    {{- with .Values.restore.to }}
-    restore-to: {{ include "keelson.text" . | quote }}
-    {{- end }}
-    {{- with .Values.restore.fromTimeline }}
-    restore-from-timeline: {{ include "keelson.text" . | quote }}
-    {{- end }}
-    {{- with .Values.recoverAt }}
-    recover-at: {{ include "keelson.text" . | quote }}
+    {{- with include "keelson.requests" . | trim }}
+    {{- nindent 4 . }}
     {{- end }}
   # The Pods' flags have the same values.
   backup.yaml: |

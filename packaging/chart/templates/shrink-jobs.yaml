@@ -3,8 +3,8 @@ Only these Jobs remove members. The first two do so before their Pods stop. The 
 running then, as after replicas=0 or an uninstall. "pods" is the number of Pods that may exist. A rollback runs the Job
 that was rendered earlier, and Argo CD cannot look anything up, so both ask as many as the schema allows.
 
-The Job before an upgrade also checks the rolling update. It starts while the ConfigMap still has the old template's ID,
-so that needs no lookup either. An unfinished update may be waiting for a Pod that a scale-down deletes. It then
+The Jobs before an upgrade and a rollback also check the rolling update. They start while the ConfigMap still has the
+old template's ID and declaration, so that needs no lookup either. An unfinished update may be waiting for a Pod that a scale-down deletes. It then
 continues with the other Pods, so it is checked again although the ID stays.
 */}}
 {{- $most := 9 }}
@@ -17,8 +17,9 @@ continues with the other Pods, so it is checked again although the ID stays.
   {{- $resumes = and $isUnfinished (lt (int $.Values.replicas) (int .spec.replicas)) }}
 {{- end }}
 {{- $template := include "keelson.templateId" . }}
-{{- $upgrade := dict "hooks" "pre-upgrade" "flag" "--skip-stopped" "pods" $existing "template" $template }}
-{{- $rollback := dict "hooks" "pre-rollback" "flag" "--skip-stopped" "pods" $most }}
+{{- $upgrade := dict "hooks" "pre-upgrade" "flag" "--skip-stopped" "pods" $existing "template" $template "resumes" $resumes }}
+{{- $_ := set $upgrade "requests" (include "keelson.requests" . | trim) }}
+{{- $rollback := dict "hooks" "pre-rollback" "flag" "--skip-stopped" "pods" $most "template" $template }}
 {{- $after := dict "hooks" "post-install,post-upgrade,post-rollback" "flag" "--wait=2m" "pods" .Values.replicas }}
 {{- if .Values.replicas }}
 {{- range $suffix, $job := dict "pre-shrink" $upgrade "pre-rollback" $rollback "post-shrink" $after }}
@@ -65,11 +66,12 @@ spec:
             {{- end }}
             {{- with $job.template }}
             - --new-template={{ . }}
-            {{- if not $resumes }}
+            {{- if not $job.resumes }}
             - --old-template=$(OLD_TEMPLATE)
             {{- end }}
-            {{- if or $.Values.recoverAt $.Values.restore.to }}
-            - --skip-silent
+            {{- with $job.requests }}
+            - {{ printf "--new-requests=%s" . | quote }}
+            - --old-declaration=$(OLD_DECLARATION)
             {{- end }}
             {{- end }}
             - --cacert=/etc/keelson/peer/ca.crt
@@ -80,6 +82,11 @@ spec:
             - name: OLD_TEMPLATE
               valueFrom:
                 configMapKeyRef: {name: {{ include "keelson.name" $ }}-declaration, key: template, optional: true}
+            {{- if $job.requests }}
+            - name: OLD_DECLARATION
+              valueFrom:
+                configMapKeyRef: {name: {{ include "keelson.name" $ }}-declaration, key: declaration.yaml, optional: true}
+            {{- end }}
           {{- end }}
           resources:
             requests: {cpu: 50m, memory: 128Mi}

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { hasNewRequest } from '../../../server/declared/rollout.ts';
 import { parse, parseAllDocuments } from 'yaml';
 import { VERSION } from '../../../base/version.ts';
 import { parseGoFlags } from '../../../config/member/go-flags.ts';
@@ -114,7 +115,7 @@ test('the Jobs ask every Pod that may exist, and an override permits only its ow
   });
 });
 
-test('the Job before an upgrade checks it exactly if the rolling update has a new template', async () => {
+test('the Jobs before an upgrade and a rollback check it exactly if the rolling update has a new template', async () => {
   const idsOf = async (values: string) => {
     const find = await render(values);
     const flags = find('Job').flatMap(({ metadata, spec }) =>
@@ -123,7 +124,7 @@ test('the Job before an upgrade checks it exactly if the rolling update has a ne
         .map((arg: string) => `${metadata.annotations['helm.sh/hook']} ${arg}`),
     );
     const id: string = find('ConfigMap')[0].data.template;
-    assert.deepEqual(flags, id === '' ? [] : [`pre-upgrade --new-template=${id}`]);
+    assert.deepEqual(flags.sort(), id === '' ? [] : ['pre-rollback', 'pre-upgrade'].map((hook) => `${hook} --new-template=${id}`));
     return id;
   };
   const backup = 'backup: {url: "s3://a"}';
@@ -131,6 +132,19 @@ test('the Job before an upgrade checks it exactly if the rolling update has a ne
   assert.equal(await idsOf(`{${backup}, replicas: 5, recoverAt: 7, restore: {to: 3}, jobs: null}`), id);
   assert.notEqual(await idsOf('backup: {url: "s3://b"}'), id);
   assert.equal(await idsOf(`{${backup}, updateStrategy: OnDelete}`), '');
+});
+
+test('a restore or recovery weakens that check only in the upgrade that requests it', async () => {
+  const [none, first, second] = await Promise.all(['{}', 'recoverAt: 7', 'recoverAt: 8'].map((values) => render(values)));
+  const isWeakened = (from: typeof none, to: typeof none): boolean => {
+    const args: readonly string[] = to?.('Job').flatMap(({ spec }) => spec.template.spec.containers[0].args) ?? [];
+    const requests = args.find((arg) => arg.startsWith('--new-requests='))?.replace('--new-requests=', '');
+    return hasNewRequest(requests ?? '', from?.('ConfigMap')[0].data['declaration.yaml']);
+  };
+  assert.deepEqual(
+    [isWeakened(none, first), isWeakened(first, first), isWeakened(first, second), isWeakened(first, none)],
+    [true, false, true, false],
+  );
 });
 
 test("only the Job of Argo CD's first sync starts without the Secret, and Jobs can opt out of a sidecar", async () => {
