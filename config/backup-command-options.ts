@@ -41,6 +41,7 @@ export interface BackupRestoreSettings {
   readonly certDir: string | undefined;
   /** Whether the caller runs a master on the result, which needs the keys of one. */
   readonly startsMaster?: boolean;
+  readonly allowsDataLoss: boolean;
 }
 
 /** Errors: UsageError. */
@@ -56,6 +57,7 @@ export function backupRestoreSettings(given: Given, nowMs: number): BackupRestor
     member: restoreSettings(givenOf(RESTORE_FLAGS, given)),
     snapshotFile: flags.given('snapshot-file'),
     certDir: flags.given('cert-dir'),
+    allowsDataLoss: flags.get('allow-data-loss'),
   };
 }
 

@@ -64,6 +64,7 @@ export const BACKUP_RESTORE_FLAGS = {
   ...NEW_MEMBER_FLAGS,
   'bump-revision': RESTORE_FLAGS['bump-revision'],
   'drop-auth': RESTORE_FLAGS['drop-auth'],
+  'allow-data-loss': RESTORE_FLAGS['allow-data-loss'],
   'cert-dir': {
     type: 'directory',
     help: 'where to write archived certificates and keys (default: where `keelson server` looks for them)',

@@ -1,4 +1,5 @@
 import { DEFAULT_RELEASE, RELEASES } from '../apiserver/scheme/releases.ts';
+import { ALLOW_DATA_LOSS, PLAN_FLAGS } from './recovery-flags.ts';
 
 /** The settings of a new cluster, unless a flag overrides them. */
 export const SETUP_DEFAULTS = {
@@ -114,10 +115,8 @@ const SETUP_RESTORE_FLAGS = {
   'restore-snapshot': { type: 'text', value: 'FILE', help: 'restore the cluster from this snapshot' },
   pki: { type: 'text', value: 'DIR', help: "your copy of a master's pki/, for --restore-snapshot" },
   'give-up-lost-keys': { type: 'switch', help: 'delete the restored objects whose key or KMS is lost' },
-  'pause-controllers': {
-    type: 'switch',
-    help: 'pause the controllers of the restored cluster until keelson controllers resume',
-  },
+  ...PLAN_FLAGS,
+  ...ALLOW_DATA_LOSS,
 } as const;
 
 export const SETUP_MASTER_FLAGS = {

@@ -1,3 +1,5 @@
+import { ALLOW_DATA_LOSS } from './recovery-flags.ts';
+
 /** etcdctl's flags for TLS and authentication. */
 export const CREDENTIAL_FLAGS = {
   cacert: { type: 'file', help: "CA bundle that verifies the member's certificate" },
@@ -52,6 +54,7 @@ export const RESTORE_FLAGS = {
   ...NEW_MEMBER_FLAGS,
   pki: { type: 'directory', help: "a copy of a master's pki/; creates the directory of a master, not of a member" },
   'dry-run': { type: 'switch', help: 'with --pki: print the plan, and change nothing' },
+  ...ALLOW_DATA_LOSS,
   'skip-hash-check': {
     type: 'switch',
     help: 'accept a file without a SHA-256, such as a database copied from a data directory',

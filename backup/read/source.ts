@@ -21,8 +21,7 @@ export async function findRunningSource(archive: Archive, watch: SourceWatch): P
   const { clock, quietMs, includes = () => true } = watch;
   const watched = (await archive.timelines()).filter(includes);
   const heads = await Promise.all(watched.map((each) => archive.head(each)));
-  const ageMs = clock.wallMs() - Math.max(...heads.map((head) => head?.timeMs ?? 0));
-  if (ageMs > CLOCK_LIMITS.overMs) return undefined;
+  if (watched.length === 0) return undefined;
   const untilMs = clock.nowMs() + quietMs;
   for (let isLast = false; !isLast; ) {
     await sleep(clock, CLOCK_LIMITS.pollMs);

@@ -6,7 +6,7 @@ import { hasStore } from '../../server/master/state/directory.ts';
 import { revokeAdmin } from './credentials.ts';
 import { giveUpAtRestore } from './kms.ts';
 import type { Box } from './lab.ts';
-import { type Life, recordOf } from './life.ts';
+import { accepting, consentFlagIn, type Life, recordOf } from './life.ts';
 import { reinstall, START_MS } from './membership.ts';
 import { checkVolumes } from './volumes.ts';
 
@@ -89,8 +89,8 @@ export async function restoreSnapshot(life: Life, run: Life['run']): Promise<unk
   const writes = await loseCluster(life);
   await reinstall(life, on);
   const line = ['snapshot restore', file, `--pki=${pki}`] as const;
-  const first = await run(line, { on });
-  if ((first.code ?? (await life.run(line, { on })).code) !== 0) {
+  const first = await accepting(run)(line, { on });
+  if ((first.code ?? (await accepting(life.run)(line, { on })).code) !== 0) {
     life.writes = writes;
     return restore(life, { box: on, run });
   }
@@ -109,13 +109,11 @@ export async function recover(life: Life, run: Life['run']): Promise<boolean> {
   }
   const writes = await loseCluster(life);
   const rival = life.prng.chance(0.3) ? intact.find((other) => other !== box) : undefined;
-  if (rival !== undefined) await life.run(['cluster recover'], { on: rival });
-  const first = await run(['cluster recover'], { on: box });
+  if (rival !== undefined) await accepting(life.run)(['cluster recover'], { on: rival });
+  // The operator has switched the others off, and gives up their last writes.
+  const first = await accepting(run)(['cluster recover'], { on: box });
   const isRepeated = first.code === undefined || life.prng.chance(0.2);
-  const last = isRepeated ? await life.run(['cluster recover'], { on: box }) : first;
-  // The operator has switched the others off, and the archive may fail or have another key.
-  const isUnchecked = last.message.includes('keelson cluster recover --force');
-  const { code, message, output } = isUnchecked ? await life.run(['cluster recover', '--force'], { on: box }) : last;
+  const { code, message, output } = isRepeated ? await accepting(life.run)(['cluster recover'], { on: box }) : first;
   const [earlier, point = 0] = [first.output, output].map((text) =>
     Number(/Point: +revision (\d+)/.exec(text)?.[1] ?? 0),
   );
@@ -145,8 +143,8 @@ export async function resume(
   life.wanted.delete(trial);
   life.promises = { ...life.promises, retentions: [...retentions, ...life.promises.retentions] };
   for (const on of originals) {
-    const first = await run(['cluster resume'], { on });
-    const { code, message } = first.code === undefined ? await life.run(['cluster resume'], { on }) : first;
+    const first = await accepting(run)(['cluster resume'], { on });
+    const { code, message } = first.code === undefined ? await accepting(life.run)(['cluster resume'], { on }) : first;
     if (code !== 0 && !on.history.isDamaged) lab.fail(`${on.name} cannot be resumed: ${message}`);
   }
   if (!(await startSuccessor(life, originals))) failToStart(life, originals);
@@ -162,7 +160,14 @@ export async function startSuccessor(life: Life, boxes: readonly Box[]): Promise
   const isDecided = (): boolean => boxes.some(({ isReady }) => isReady) || !boxes.some(({ isActive }) => isActive);
   if (!(await life.until(30_000, isDecided))) life.lab.heal({ disturbsSteps: false });
   const lacksKeys = ({ exit }: Box): boolean => exit?.action === 'give-up-at-restore';
-  await life.until(START_MS, () => isDecided() || boxes.some(lacksKeys));
+  const needsConsent = ({ exit }: Box): boolean => consentFlagIn(exit?.message) !== undefined;
+  await life.until(START_MS, () => isDecided() || boxes.some((box) => lacksKeys(box) || needsConsent(box)));
+  for (const box of boxes.filter(needsConsent)) {
+    await box.powerOff();
+    box.flags = { ...box.flags, 'allow-data-loss': 'true' };
+    box.start();
+    await life.until(START_MS, () => isDecided() || lacksKeys(box));
+  }
   for (const box of boxes) if (lacksKeys(box)) await giveUpAtRestore(life, box);
   await life.until(START_MS, isDecided);
   const ready = boxes.find(({ isReady }) => isReady);

@@ -73,7 +73,7 @@ async function rotate(life: Life): Promise<void> {
   const [on] = life.hosts;
   life.hasRotated = true;
   // A command ends with its machine's power.
-  for (const line of [['--ca'], ['--ca', '--finish']])
+  for (const line of [['--ca'], ['--ca', '--finish', '--allow-lockout']])
     for (let attempt = 1; attempt <= STAGES; attempt++)
       if ((await life.run(['certs rotate', ...line, '--timeout=90s'], { on })).code !== undefined) break;
 }

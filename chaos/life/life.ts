@@ -164,6 +164,18 @@ export function callApi<T = object>(
   return life.unlessAbandoned(call().catch(() => undefined));
 }
 
+/** Returns the flag that a message names as accepting a loss, without its dashes. */
+export const consentFlagIn = (message = ''): string | undefined => /--([\w-]+) accepts the loss/.exec(message)?.[1];
+
+/** Returns a `run` whose operator accepts a loss once the command has named it. */
+export const accepting =
+  (run: Life['run']): Life['run'] =>
+  async (line, options) => {
+    const first = await run(line, options);
+    const flag = consentFlagIn(first.message);
+    return flag === undefined ? first : run([...line, `--${flag}`], options);
+  };
+
 /** Reports whether a command exits with 0. */
 export const succeeds = async (command: Promise<Result>): Promise<boolean> => (await command).code === 0;
 

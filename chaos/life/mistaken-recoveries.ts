@@ -28,7 +28,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'a start after an interrupted recovery': async (life, controls, [box, ...majority]) => {
     controls.partition([box], [...majority, ARCHIVE]);
     await box.powerOff();
-    const recovered = life.run(['cluster recover'], { on: box });
+    const recovered = life.run(['cluster recover', '--allow-data-loss'], { on: box });
     // The store records its fork, and the master's record is written once more at the end.
     await controls.untilWriting(box, [`${box.paths.store}/FOUNDING`]);
     await controls.untilWriting(box, [box.paths.record]);
@@ -49,7 +49,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     controls.partition([box], [...majority, ARCHIVE]);
     await box.powerOff();
     box.history.isReplaced = true;
-    await runOrFail(life, box, ['cluster recover']);
+    await runOrFail(life, box, ['cluster recover', '--allow-data-loss']);
     box.start();
     // After both restarts, no process is left that has seen the whole period.
     for (const other of majority) {
@@ -69,7 +69,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     await sleep(life.lab.clock, 2000);
     keepUpTo(life, await loseCluster(life), life.replicated);
     controls.partition([abandoned], [kept, ARCHIVE]);
-    for (const box of [kept, abandoned]) await runOrFail(life, box, ['cluster recover']);
+    for (const box of [kept, abandoned]) await runOrFail(life, box, ['cluster recover', '--allow-data-loss']);
     abandoned.start();
     await startSuccessor(life, [kept]);
     await awaitWrites(life, [kept, abandoned]);
@@ -82,7 +82,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     withdraw(life, credential);
     await sleep(life.lab.clock, 10_000);
     await Promise.all([kept.powerOff(), abandoned.powerOff()]);
-    await runOrFail(life, kept, ['cluster resume']);
+    await runOrFail(life, kept, ['cluster resume', '--allow-data-loss']);
     await startSuccessor(life, [kept]);
   },
 };

@@ -8,7 +8,7 @@ import { recover, restore } from './disasters.ts';
 import { setFull } from './faults.ts';
 import { giveUp, giveUpAtRestore } from './kms.ts';
 import type { Box, CommandLine, Result } from './lab.ts';
-import type { Life, Status } from './life.ts';
+import { accepting, type Life, type Status } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
 import { findPrinted } from './printed.ts';
 
@@ -38,7 +38,7 @@ function printed(
 const replacing =
   (life: Life, line: CommandLine): Life['run'] =>
   (usual, options) =>
-    life.run(usual[0] === line[0] ? line : usual, options);
+    life.run(usual[0] === line[0] ? [...line, ...usual.slice(1)] : usual, options);
 
 export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
   remove: printed('cluster remove', (life, box, line) => {
@@ -64,7 +64,7 @@ export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
   resume: printed('cluster resume', async (life, _, line) => {
     const { masters } = life;
     for (const box of masters) await box.powerOff();
-    for (const on of masters) await life.run(line, { on });
+    for (const on of masters) await accepting(life.run)(line, { on });
     for (const box of masters) box.start();
   }),
   'stop-other-generation': {
@@ -80,7 +80,7 @@ export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
     const isRead = async (): Promise<boolean> => (await life.status())?.notChecked.length === 0;
     if (life.hasLostArchive && !(await life.until(30_000, isRead))) await life.run(line);
   }),
-  'finish-rotation': printed('certs rotate --ca --finish'),
+  'finish-rotation': printed('certs rotate --ca --finish', (life, _, line) => accepting(life.run)(line)),
   'rotate-cas': printed('certs rotate --ca'),
   'rotate-certificates': printed('certs rotate', (life, on, line) => life.run(line, { on })),
   'finish-upgrade': printed('upgrade --to'),

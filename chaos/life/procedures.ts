@@ -54,7 +54,7 @@ export const CHANGES = {
   'finish-rotation': async (life, run) => {
     const old = (await life.status())?.rotationStep === undefined ? await issue(life) : undefined;
     const isBegun = old !== undefined && (await rotateCas(life, life.run));
-    const { code } = await run(['certs rotate', '--ca', '--finish', TIMEOUT]);
+    const { code } = await run(['certs rotate', '--ca', '--finish', '--allow-lockout', TIMEOUT]);
     if (code === 0 && isBegun) withdraw(life, old);
     return code === 0 && isBegun;
   },

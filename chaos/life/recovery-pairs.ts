@@ -28,7 +28,9 @@ interface Remains {
 /** Each prepares a new generation, and returns the masters to start. */
 export const RECOVERIES = {
   async recover(life, { first, lost }) {
-    await runOrFail(life, first, ['cluster recover']);
+    if ((await life.run(['cluster recover'], { on: first })).code === 0)
+      life.lab.fail('archived writes are dropped unasked');
+    await runOrFail(life, first, ['cluster recover', '--allow-data-loss']);
     keepUpTo(life, lost.writes, lost.point);
     return [first];
   },
@@ -49,7 +51,7 @@ export const RECOVERIES = {
     assert(replaced !== undefined, 'a resume follows another recovery');
     await replaced.putDisksBack();
     for (const box of life.wanted) {
-      await runOrFail(life, box, ['cluster resume']);
+      await runOrFail(life, box, ['cluster resume', '--allow-data-loss']);
       box.flags = {};
     }
     keepUpTo(life, replaced.writes, Number.POSITIVE_INFINITY);

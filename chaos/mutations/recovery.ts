@@ -14,7 +14,7 @@ export const RECOVERY_MUTATIONS: readonly Mutation[] = [
   plant('ignores-running-cluster', {
     story: 'a master is recovered although its cluster still writes to the archive',
     procedures: ['recover-minority'],
-    file: 'server/master/recovery/alone.js',
+    file: 'server/master/recovery/archive-checks.js',
     find: '!(await archive.timelines()).some(includes)',
     replace: 'true',
   }),
@@ -64,8 +64,8 @@ export const RECOVERY_MUTATIONS: readonly Mutation[] = [
     story: 'a start finishes an interrupted recovery although the other masters respond',
     script: 'mistaken-recoveries',
     file: 'server/master/recovery/begin.js',
-    find: 'if (!isRestored) {',
-    replace: 'if (false) {',
+    find: 'await assertStillAlone(master, member)',
+    replace: 'await Promise.resolve()',
   }),
   plant('resume-ignores-sibling', {
     story: 'after a recovery on both sides, the advised resume finds nothing to do',

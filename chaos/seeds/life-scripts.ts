@@ -53,7 +53,7 @@ export const KEPT_SCRIPTS = {
     await expectSoon(life, 'the joining master has its keys', () => recordOf(spare));
     await spare.powerOff();
     await runOrFail(life, master, ['certs rotate', '--ca', '--timeout=90s']);
-    await runOrFail(life, master, ['certs rotate', '--ca', '--finish', '--timeout=90s']);
+    await runOrFail(life, master, ['certs rotate', '--ca', '--finish', '--allow-lockout', '--timeout=90s']);
   },
 
   async 'shared-archive'({ life, spare, network }) {
@@ -63,7 +63,7 @@ export const KEPT_SCRIPTS = {
     // Keeps the clients on the original masters, which thus continue their timeline.
     spare.history.isReplaced = true;
     spare.archiveUrl = life.archiveUrl;
-    await runOrFail(life, spare, ['backup restore', '--timeline=1']);
+    await runOrFail(life, spare, ['backup restore', '--timeline=1', '--allow-data-loss']);
     spare.flags = { init: 'true' };
     spare.start();
     await expectSoon(life, 'the restored master is ready', () => spare.isReady || undefined);

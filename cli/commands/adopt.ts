@@ -28,7 +28,15 @@ const NAMES = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
 const ACCEPT = 'accept-differences';
 /** The flags of keelson server that decide on the result of --check. */
 const SERVER_FLAGS = { [ACCEPT]: MASTER_SETTINGS[ACCEPT], 'emulated-version': APISERVER_SETTINGS['emulated-version'] };
-const FLAGS = { ...ACTIONS, ...SERVER_FLAGS, ...MASTER_DIRECTORY_FLAG };
+const FLAGS = {
+  ...ACTIONS,
+  'allow-data-loss': {
+    type: 'switch',
+    help: "with --export: continue without asking if kubeadm's release would drop fields or objects",
+  },
+  ...SERVER_FLAGS,
+  ...MASTER_DIRECTORY_FLAG,
+} as const;
 
 /** `keelson adopt`: the steps before and after `keelson server --adopt`. */
 export function adoptCommand(exit: (code: number) => void): Command {
@@ -53,6 +61,7 @@ Examples:
     const [action, second] = NAMES.filter((name) => flags.get(name));
     if (action === undefined || second !== undefined)
       throw new UsageError(`give exactly one of --${NAMES.join(', --')}`);
+    if (flags.has('allow-data-loss') && action !== 'export') throw new UsageError('--allow-data-loss needs --export');
     if (action === 'check') return exit(await check(directory, { given, print }));
     if (directory !== undefined || command.opts()['output'] !== 'text')
       throw new UsageError('only --check takes a directory and -o');
@@ -64,6 +73,7 @@ Examples:
     if (action !== 'export') return commands[action](machine, printLine);
     return commands.exportTo(machine, flags.get(action), {
       print: printLine,
+      allowsDataLoss: flags.get('allow-data-loss'),
       save: (await import('../run/snapshot-save.ts')).saveSnapshot,
     });
   });

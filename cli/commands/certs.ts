@@ -3,6 +3,7 @@ import { givenDirectory, INSTALLATION_FLAG, masterDirectory } from '../../config
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { KEY_TYPES } from '../../pki/keys.ts';
+import { consentOn } from '../../server/host/consent.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { leafCommand } from './leaf.ts';
@@ -106,7 +107,11 @@ const ROTATE_FLAGS = {
   ...INSTALLATION_FLAG,
   ca: { type: 'switch', help: 'replace the CAs and the service-account key on all masters; the old ones stay trusted' },
   finish: { type: 'switch', help: 'with --ca: stop trusting the old ones' },
-  force: { type: 'switch', help: 'with --finish: continue even if that locks out nodes' },
+  'allow-lockout': {
+    type: 'switch',
+    help: 'with --finish: continue without asking if nodes or users have no new certificate',
+  },
+  force: { type: 'switch', help: 'the same as --allow-lockout' },
   'key-type': {
     type: 'text',
     value: 'TYPE',
@@ -130,18 +135,19 @@ function rotateCommand(): Command {
     const keyType = flags.has('key-type') ? flags.get('key-type') : undefined;
     if (keyType !== undefined && (!flags.get('ca') || flags.get('finish')))
       throw new UsageError('--key-type needs --ca, without --finish');
-    if (flags.get('force') && !flags.get('finish')) throw new UsageError('--force needs --finish');
+    const accepting = (['allow-lockout', 'force'] as const).find((name) => flags.get(name));
+    if (accepting !== undefined && !flags.get('finish')) throw new UsageError(`--${accepting} needs --finish`);
     if (flags.get('ca')) {
+      const machine = await localMachine(masterDirectory(given));
       const options = {
         isFinal: flags.get('finish'),
-        // A script that responds to a leaked CA must not leave it trusted.
-        isForced: flags.get('force') || !process.stdin.isTTY,
+        consent: consentOn(machine, 'allow-lockout', accepting !== undefined),
         keyType,
         timeoutMs: flags.get('timeout'),
         print: printLine,
       };
       const { rotateAuthorities } = await import('../../server/master/keys/rotate.ts');
-      return rotateAuthorities(await localMachine(masterDirectory(given)), options);
+      return rotateAuthorities(machine, options);
     }
     if (flags.get('finish')) throw new UsageError('--finish needs --ca');
     const { rotateCertificates } = await import('../certs/commands.ts');

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
+import { ALLOW_DATA_LOSS, choicesOf, PLAN_FLAGS } from '../../config/recovery-flags.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -11,15 +12,8 @@ import { printLine } from './output.ts';
 import { addPlanOutput } from './plan-output.ts';
 
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'check and report, but change nothing' } } as const;
-const RESUME_FLAGS = {
-  ...MASTER_DIRECTORY_FLAG,
-  ...DRY_RUN,
-  'pause-controllers': { type: 'switch', help: 'pause the controllers until keelson controllers resume' },
-} as const;
-const RECOVER_FLAGS = {
-  ...RESUME_FLAGS,
-  force: { type: 'switch', help: 'UNSAFE: skip the check that the other masters have stopped writing to the archive' },
-} as const;
+const RESUME_FLAGS = { ...MASTER_DIRECTORY_FLAG, ...DRY_RUN, ...PLAN_FLAGS, ...ALLOW_DATA_LOSS } as const;
+const RECOVER_FLAGS = { ...RESUME_FLAGS, force: { type: 'switch', help: 'the same as --allow-data-loss' } } as const;
 const REMOVE_FLAGS = {
   ...MASTER_DIRECTORY_FLAG,
   ...DRY_RUN,
@@ -64,7 +58,7 @@ export function recoverCommand(): Command {
   const command = leafCommand('cluster recover')
     .summary('make a stopped master the only one, after a majority is lost')
     .description(
-      'Makes the stopped master on this machine the only member of its cluster, with its data and credentials. Use it only when a majority of the masters is lost for good: writes that had not reached this master are lost.',
+      'Makes the stopped master on this machine the only member of its cluster, with its data and credentials. Use it when a majority of the masters is lost for good. It asks first if the archive has later writes, if the other masters still run, or if it cannot check that.',
     );
   const given = addSettings(command, RECOVER_FLAGS);
   const print = addPlanOutput(command);
@@ -72,8 +66,8 @@ export function recoverCommand(): Command {
     const flags = parseFlags(RECOVER_FLAGS, given);
     const options = {
       isDryRun: flags.get('dry-run'),
-      isForced: flags.get('force'),
-      pausesControllers: flags.get('pause-controllers'),
+      allowsDataLoss: flags.get('allow-data-loss') || flags.get('force'),
+      choices: choicesOf(flags),
     };
     const { recoverMaster } = await import('../../server/master/recovery/recover.ts');
     await print(await recoverMaster(await localMachine(masterDirectory(given)), options));
@@ -85,13 +79,17 @@ export function resumeCommand(): Command {
   const command = leafCommand('cluster resume')
     .summary('let a master serve again that a restore or recovery has replaced')
     .description(
-      'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over. Stop its masters first; any that keep running remain a second cluster.',
+      'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it if that generation was a trial or a mistake, after you have stopped its masters. It asks first, because the writes of that generation are not carried over.',
     );
   const given = addSettings(command, RESUME_FLAGS);
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const flags = parseFlags(RESUME_FLAGS, given);
-    const options = { isDryRun: flags.get('dry-run'), pausesControllers: flags.get('pause-controllers') };
+    const options = {
+      isDryRun: flags.get('dry-run'),
+      allowsDataLoss: flags.get('allow-data-loss'),
+      choices: choicesOf(flags),
+    };
     const { resumeMaster } = await import('../../server/master/recovery/resume.ts');
     await print(await resumeMaster(await localMachine(masterDirectory(given)), options));
   });

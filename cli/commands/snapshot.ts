@@ -116,7 +116,13 @@ async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
   );
   // The master's first start raises the revision in any case.
   const bumpRevision = flags.given('bump-revision') ?? 0;
-  const settings = { ...restoreSettings(given), dataDir, pki: flags.get('pki'), bumpRevision };
+  const settings = {
+    ...restoreSettings(given),
+    dataDir,
+    pki: flags.get('pki'),
+    bumpRevision,
+    allowsDataLoss: flags.get('allow-data-loss'),
+  };
   if (flags.get('dry-run'))
     return {
       summary: await planSnapshotRestore(file, settings, await localHost()),

@@ -1,4 +1,5 @@
 import { KEY_TYPES } from '../../pki/keys.ts';
+import { ALLOW_DATA_LOSS, PLAN_FLAGS } from '../recovery-flags.ts';
 import { cluster, machine, settingsSection } from '../setting.ts';
 
 /** The settings with which `keelson server` runs as a master that manages its own membership and certificates. */
@@ -22,6 +23,21 @@ export const MASTER_SETTINGS = settingsSection(
     'pause-controllers': machine({
       type: 'switch',
       help: 'at the first start after a restore, pause the controllers until keelson controllers resume',
+      modes: ['master'],
+    }),
+    'allow-rerun': machine({
+      type: 'switch',
+      help: `at the first start after a restore, ${PLAN_FLAGS['allow-rerun'].help}`,
+      modes: ['master'],
+    }),
+    'allow-deleted-tokens': machine({
+      type: 'switch',
+      help: `at the first start after a restore, ${PLAN_FLAGS['allow-deleted-tokens'].help}`,
+      modes: ['master'],
+    }),
+    'allow-data-loss': machine({
+      type: 'switch',
+      help: `with --restore: ${ALLOW_DATA_LOSS['allow-data-loss'].help}`,
       modes: ['master'],
     }),
     'give-up-lost-keys': machine({

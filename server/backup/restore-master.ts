@@ -10,6 +10,7 @@ import { removeDirectory } from '../../member/start/own-files.ts';
 import { withArchive } from '../archive/open.ts';
 import { progressOf } from '../archive/progress.ts';
 import { findLayoutFault } from '../archiver/certificates.ts';
+import { setKeysAside } from '../master/recovery/former-keys.ts';
 import { readTextIfAny, writeText } from '../master/state/checked-files.ts';
 import {
   hasStore,
@@ -75,6 +76,7 @@ export async function restoreMaster(
     snapshotFile: undefined,
     certDir: undefined,
     startsMaster: true,
+    allowsDataLoss: command.settings.get('allow-data-loss'),
     onLoaded: () => writeText(restoreRequestOf(machine), wanted, machine.disk),
   };
   const { lines } = await withArchive(source, (archive) => restoreReport(archive, settings, machine), machine).catch(
@@ -98,7 +100,7 @@ async function discardRestore(machine: MasterMachine): Promise<void> {
     // No request matches this one, so the next restore finishes an interrupted removal.
     await writeText(restoreRequestOf(machine), '', disk);
     await removeDirectory(disk, machine.store);
-    await disk.removeTree(machine.pki);
+    await setKeysAside(machine);
     await disk.syncDirectory(root);
     await disk.remove(restoreRequestOf(machine));
   } finally {

@@ -14,6 +14,7 @@ import { messageOf } from '../../base/error-message.ts';
 import { shell } from '../../base/shell-word.ts';
 import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
+import { requireConsent } from '../../config/consent.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
@@ -27,10 +28,12 @@ import { indexValues } from '../archive/current-values.ts';
 import { progressOf, whileWaiting } from '../archive/progress.ts';
 import { restoreConfig } from '../archive/snapshot-restore.ts';
 import { checkCertificates, findLayoutFault, layoutOf, writeCertificates } from '../archiver/certificates.ts';
+import { consentOn } from '../host/consent.ts';
 import type { Host } from '../host/host.ts';
 import { describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
-import { findRunningElsewhere } from '../master/recovery/archive-checks.ts';
+import { findRunningElsewhere, MASTERS_QUIET_MS } from '../master/recovery/archive-checks.ts';
 import { describePlan, type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
+import { describeTrial, rejectStart } from '../master/recovery/losses.ts';
 import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
@@ -56,9 +59,10 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
   const layout = layoutOf(files);
   const { member, certDir, startCommand, isMaster = false } = await destinationOf(settings, layout, host);
   if (certDir !== undefined) checkCertificates(files, certDir, host.files);
-  // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
-  const checked = snapshotFile === undefined ? started(checkSource(archive, { ...settings, layout }, host)) : undefined;
-  if (settings.startsMaster === true) await checked;
+  // The check takes seconds. Unless a master starts on the result, the data is loaded meanwhile.
+  const risks = snapshotFile === undefined ? started(findSourceRisks(archive, layout, host)) : [];
+  const confirm = () => requireConsent(consentOn(host, 'allow-data-loss', settings.allowsDataLoss), () => risks);
+  if (settings.startsMaster === true) await confirm().catch(rejectStart);
   for (const warning of plan.warnings) warn(warning);
   const left = await findLastDeparture(archive);
   if (left !== undefined) warn(describeDeparture(left));
@@ -78,7 +82,7 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
         onProgress: progressOf('Restoring', host),
       };
       const restored = await restoreInto(plan, base, options);
-      await checked;
+      if (settings.startsMaster !== true) await confirm();
       if (isMaster && settings.startsMaster !== true)
         start = await previewStart(backend, restored, { host, archive, timeline, files });
       await settings.onLoaded?.();
@@ -136,30 +140,21 @@ async function previewStart(
   }
 }
 
-/**
- * Checks that the cluster that wrote the archive has stopped. Two clusters with the same keys and nodes would work
- * against each other, so a master does not start beside its source.
- */
-async function checkSource(
+/** Returns a clause unless the cluster that wrote the archive has stopped. Errors: ArchiveError. */
+async function findSourceRisks(
   archive: Archive,
-  { startsMaster = false, layout }: BackupRestoreSettings & { readonly layout: CertDirectory['layout'] | undefined },
+  layout: CertDirectory['layout'] | undefined,
   host: Host,
-): Promise<void> {
-  const { clock, warn } = host;
-  const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
-  const watch = { clock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
+): Promise<readonly string[]> {
+  const watch = { clock: host.clock, quietMs: layout === 'master' ? MASTERS_QUIET_MS : CLOCK_LIMITS.watchMs };
   const found = Promise.all([findRunningSource(archive, watch), findRunningElsewhere(archive, watch, host)]);
   const [running, moved] = await whileWaiting('Checking that the source has stopped', found, host);
-  const elsewhere = moved.match({
-    yes: (name) => name,
-    no: () => undefined,
-    unknown: (reason) => void warn(`cannot check that the source has stopped: ${reason}`),
+  if (running !== undefined) return [describeTrial(`the cluster that writes timeline ${running}`)];
+  return moved.match({
+    yes: (name) => [describeTrial(`the cluster that writes ${name}`)],
+    no: () => [],
+    unknown: (reason) => [`cannot check that the source has stopped: ${reason}`],
   });
-  if (running === undefined && elsewhere === undefined) return;
-  const fact = `the cluster that writes ${elsewhere ?? `timeline ${running}`} is still running`;
-  if (startsMaster)
-    throw new UsageError(`--restore: ${fact}; stop all its masters first, or try the backup with keelson backup drill`);
-  warn(`${fact}; stop it before you start the copy, or give the copy another --backup-url`);
 }
 
 interface Destination {

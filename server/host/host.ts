@@ -5,6 +5,7 @@ import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock, Disk, FileReader, Network } from '../../io/interfaces.ts';
+import type { Ask } from '../../io/node/terminal.ts';
 import type { Access } from '../../kube-client/access.ts';
 import type { HttpRequest, HttpResponse } from '../../kube-client/connections.ts';
 import type { MemberIo } from '../../member/member-io.ts';
@@ -49,6 +50,8 @@ export interface Host {
   stretchToken(token: string): Buffer;
   /** Whether standard output is a terminal. Otherwise it may be a log, which gets no secret. */
   readonly isTerminal: boolean;
+  /** Returns a way to ask the user, if there is a terminal. */
+  terminalUser(): Ask | undefined;
   /** Prints a line on standard output. */
   print(line: string): void;
   /** These two print a line on standard error. */

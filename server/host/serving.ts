@@ -10,6 +10,7 @@ import { nodeDisk } from '../../io/node/disk.ts';
 import { nodeFiles } from '../../io/node/files.ts';
 import { nodeNetwork } from '../../io/node/network.ts';
 import { nodeRandom } from '../../io/node/random.ts';
+import { terminalUser } from '../../io/node/terminal.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
 import { selfSigned } from '../../pki/certificate.ts';
@@ -56,6 +57,7 @@ export const servingHost: Host = {
   get isTerminal() {
     return process.stdout.isTTY;
   },
+  terminalUser,
   print: (line) => void process.stdout.write(`${line}\n`),
   printProgress,
   warn: (line) => void process.stderr.write(`keelson: warning: ${line}\n`),

@@ -59,9 +59,9 @@ const knowsKind = ({ group, plural, availability = {} }: ResourceDefinition, min
   isAvailable({ ...featuresAt(minor), disabledGates: [] }, availability) &&
   (minor >= 34 || !NEW_IN_1_34.kinds.test(`${group}/${plural}`));
 
-/** Names the objects that the release cannot read, or reads only in part. Errors: StoreError. */
-export async function warnOfLosses(kv: KvClient, reader: OlderReader): Promise<void> {
-  const { minor, print } = reader;
+/** Returns a clause for each object that the release cannot read, or reads only in part. Errors: StoreError. */
+export async function findLosses(kv: KvClient, reader: OlderReader): Promise<readonly string[]> {
+  const { minor } = reader;
   const { findings } = await checkStore(valuesIn(kv), reader, ([definition], value) => {
     // Protobuf is what the kube-apiserver has left.
     if (!definition.builtIn || isEnvelope(value)) return undefined;
@@ -72,8 +72,9 @@ export async function warnOfLosses(kv: KvClient, reader: OlderReader): Promise<v
   });
   const losses = findings.filter(({ problem }) => problem === 'changed');
   const { listedLosses } = ADOPT_LIMITS;
-  for (const { key, reason } of losses.slice(0, listedLosses)) print(`${key}: Kubernetes 1.${minor} ${reason}`);
-  if (losses.length > listedLosses) print(`${losses.length - listedLosses} more objects have such differences`);
+  const listed = losses.slice(0, listedLosses).map(({ key, reason }) => `${key}: Kubernetes 1.${minor} ${reason}`);
+  const more = losses.length - listed.length;
+  return more === 0 ? listed : [...listed, `${more} more objects have such differences`];
 }
 
 /**

@@ -70,7 +70,7 @@ export async function runVisibly(
     env,
     timeout,
     cwd: '/',
-    stdio: ['ignore', isQuiet ? 'ignore' : 'inherit', 'inherit'],
+    stdio: ['inherit', isQuiet ? 'ignore' : 'inherit', 'inherit'],
   });
   const [code] = await once(child, 'exit');
   // A server exits with 0 when it is stopped.

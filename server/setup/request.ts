@@ -1,6 +1,7 @@
 import { isAbsolute, resolve } from 'node:path';
 import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
+import { PLAN_FLAG_NAMES } from '../../config/recovery-flags.ts';
 import { rowOf } from '../../config/setting.ts';
 import { Settings, tableOf } from '../../config/settings.ts';
 import { SETUP_MASTER_FLAGS, SETUP_SETTING_FLAGS } from '../../config/setup-flags.ts';
@@ -30,6 +31,8 @@ type SetupFlags = Flags<typeof SETUP_MASTER_FLAGS>;
 const RESERVED = /^(?:init|token|data-dir|config-file|backup-key-file|backup-encryption|adopt)$/;
 const NODE_NAME = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
 
+const RESTORE_SWITCHES = [...PLAN_FLAG_NAMES, 'give-up-lost-keys', 'allow-data-loss'] as const;
+
 /** The first flag of a row needs one of the others. */
 const RESTORE_NEEDS = [
   ['restore', 'backup-url'],
@@ -37,9 +40,8 @@ const RESTORE_NEEDS = [
   ['restore-timeline', 'restore'],
   ['backup-key-file', 'restore'],
   ['restore-snapshot', 'pki'],
-  ['give-up-lost-keys', 'restore', 'restore-snapshot'],
   ['pki', 'restore-snapshot'],
-  ['pause-controllers', 'restore', 'restore-snapshot'],
+  ...RESTORE_SWITCHES.map((name) => [name, 'restore', 'restore-snapshot'] as const),
 ] as const;
 
 /** Parses the command line. Errors: UsageError. */
@@ -83,7 +85,7 @@ function readRestore(flags: SetupFlags): Restore | undefined {
       throw new UsageError(`--${name} needs --${needed.join(' or --')}`);
   const [one, other] = (['restore', 'restore-snapshot', 'join'] as const).filter((name) => flags.has(name));
   if (other !== undefined) throw new UsageError(`--${one} and --${other} cannot be used together`);
-  const switches = (['pause-controllers', 'give-up-lost-keys'] as const).filter((name) => flags.get(name));
+  const switches = RESTORE_SWITCHES.filter((name) => flags.get(name));
   if (one === 'restore') {
     const url = flags.get('backup-url');
     const point = flags.get(one);

@@ -47,9 +47,13 @@ export function planRestore(restore: Restore, state: SetupState): Plan {
 export const trialOf = (restore: Restore, state: SetupState): Step =>
   snapshotSteps(restore, { isDryRun: true })[0] ?? serverStep(restore, state, '--dry-run');
 
-function snapshotSteps({ source, keys }: Restore, { isDryRun }: { readonly isDryRun: boolean }): readonly Step[] {
+function snapshotSteps(
+  { source, keys, switches }: Restore,
+  { isDryRun }: { readonly isDryRun: boolean },
+): readonly Step[] {
   if (source.type !== 'snapshot') return [];
-  const args = ['snapshot', 'restore', source.file, `--pki=${keys}`, ...when(isDryRun, '--dry-run')];
+  const flags = [...when(switches.includes('allow-data-loss'), '--allow-data-loss'), ...when(isDryRun, '--dry-run')];
+  const args = ['snapshot', 'restore', source.file, `--pki=${keys}`, ...flags];
   // The first start prints the plan that counts.
   return [{ type: 'keelson', args, isQuiet: !isDryRun }];
 }

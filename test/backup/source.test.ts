@@ -33,7 +33,8 @@ async function watch(write: Write, includes: (timeline: Timeline) => boolean): P
   let nowMs = 0;
   const clock: Clock = {
     nowMs: () => nowMs,
-    wallMs: () => START_MS + nowMs,
+    // This machine's date is wrong.
+    wallMs: () => START_MS + 400 * 86_400_000 + nowMs,
     turn: () => Promise.resolve(),
     after(delayMs, fire) {
       nowMs += delayMs;

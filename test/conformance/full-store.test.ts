@@ -67,7 +67,7 @@ test("an operator's commands work on a full store, also with a master down", asy
   await expect(['config set secrets-encryption=false', /the store is full/, 1]);
   await Promise.all([m1, m2].map(({ server }) => server?.stop('SIGKILL')));
   await expect(['cluster recover --dry-run', /would make/]);
-  await expect(['cluster recover', /is now the only master/]);
+  await expect(['cluster recover --allow-data-loss', /is now the only master/]);
   await m1.start();
   assert.match((await fill()).body.message, /database space exceeded/);
 });

@@ -8,6 +8,13 @@ import { assertAsShown, readManual, type Step, stepsOf } from './doc-steps.ts';
 
 const CONFIG = 'config.yaml';
 
+/** A test has no terminal, so these flags stand in for the reader's answer. */
+const CONSENTS = {
+  'keelson cluster recover': 'keelson cluster recover --allow-data-loss',
+  'keelson cluster resume': 'keelson cluster resume --allow-data-loss',
+  'rotate --ca --finish': 'rotate --ca --finish --allow-lockout',
+};
+
 /** What a reader does differently from the page. */
 export interface Choices {
   /** Runs only the commands that match, so that a test can act between those of one section. */
@@ -150,6 +157,7 @@ export class ManualReader {
     };
     return Object.entries({
       ...replace,
+      ...CONSENTS,
       ...(this.#standsIn && command.startsWith('sudo ') && unit),
       '10.0.0.': '192.0.2.',
     })

@@ -320,7 +320,7 @@ test('one survivor is recovered, and starts with its usual command line', async 
   await first.server?.stop();
   assert.match((await first.keelson('cluster', 'recover')).stderr, /is running.*Nothing was done/);
   await Promise.all([second, third].map(({ server }) => server?.stop('SIGKILL')));
-  await output(first.keelson('cluster', 'recover'));
+  await output(first.keelson('cluster', 'recover', '--allow-data-loss'));
   await first.start();
   await output(first.kubectl('create configmap recovered'));
   await load.assertStoredOn(first);

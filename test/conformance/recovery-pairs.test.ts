@@ -43,13 +43,16 @@ const COMMANDS = {
   },
   async recover(): Promise<void> {
     await cp(`${first.dataDir}.last`, first.dataDir, { recursive: true });
-    assert.match(await output(first.keelson('cluster', 'recover')), /the archive is ahead of this master/);
+    assert.match(
+      await output(first.keelson('cluster', 'recover', '--allow-data-loss')),
+      /the archive is ahead of this master/,
+    );
     await first.start(['server']);
   },
   /** Returns to the generation that the previous command has replaced. */
   async resume(): Promise<void> {
     for (const { dataDir } of machines) await rename(`${dataDir}.replaced`, dataDir);
-    await Promise.all(machines.map((machine) => output(machine.keelson('cluster', 'resume'))));
+    await Promise.all(machines.map((machine) => output(machine.keelson('cluster', 'resume', '--allow-data-loss'))));
     first.launch(['server']);
   },
 };

@@ -38,12 +38,18 @@ before(async () => {
   await keelson('backup', 'now');
   await output(master.kubectl('create configmap deleted --from-literal=key=value'));
   await output(master.kubectl('delete configmap deleted'));
+  await keelson('token', 'create', '--node');
   await keelson('snapshot', 'save', 'early.db');
   await master.server?.stop();
   await cp(at('master'), at('image'), { recursive: true });
   await master.start();
+  await output(master.kubectl('delete secret --all -n kube-system'));
   await keelson('certs', 'rotate', '--ca');
-  await keelson('certs', 'rotate', '--ca', '--finish');
+  await assert.rejects(
+    keelson('certs', 'rotate', '--ca', '--finish'),
+    /locked out: early\. .* --allow-lockout accepts/,
+  );
+  await keelson('certs', 'rotate', '--ca', '--finish', '--allow-lockout');
   await Promise.all(['good', 'leaked'].map(issue));
   await keelson('certs', 'revoke', 'leaked');
   await master.server?.stop();
@@ -83,9 +89,9 @@ test('dry runs and a drill show the same trust, and change no file', async () =>
 
 test('a resume brings the CAs to a generation that began without the archive', async () => {
   await rename(at('archive'), at('unmounted'));
-  await keelson('cluster', 'recover');
+  await keelson('cluster', 'recover', '--allow-data-loss');
   await cp(at('unmounted'), at('archive'), { recursive: true });
-  await keelson('cluster', 'resume');
+  await keelson('cluster', 'resume', '--allow-data-loss');
   await master.start();
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
@@ -97,11 +103,16 @@ test('a resume brings the CAs to a generation that began without the archive', a
 
 test('a recovery without the archive says so, and catches up when it returns', async () => {
   await rename(at('archive'), at('unmounted'));
-  assert.match(await keelson('cluster', 'recover'), /Warning: the archive \S+ could not be checked/);
+  await assert.rejects(keelson('cluster', 'recover'), /revoked credentials may work again.* --allow-data-loss accepts/);
+  assert.match(
+    await keelson('cluster', 'recover', '--allow-data-loss'),
+    /Warning: the archive \S+ could not be checked/,
+  );
   await master.start();
   assert.equal(await accepts('early'), true);
   assert.match(await keelson('status'), /revocations and replaced CAs from before the last recovery/);
   await rename(at('unmounted'), at('archive'));
+  await master.server?.waitFor(/deleted tokens that the archive shows as deleted/, WAIT.timeoutMs);
   await master.server?.waitFor(/checked the archive that the recovery could not reach/, WAIT.timeoutMs);
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
@@ -116,7 +127,7 @@ test('a resumed master takes the CAs and the revocations of the generation that 
   await rename(at('archive'), at('unmounted'));
   await assert.rejects(keelson('cluster', 'resume'), /the archive, which may know of one, cannot be read/);
   await rename(at('unmounted'), at('archive'));
-  await keelson('cluster', 'resume');
+  await keelson('cluster', 'resume', '--allow-data-loss');
   await master.start();
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
@@ -129,8 +140,8 @@ test('undelete reaches back before a resume', undelete);
 test('of two recoveries of the same data, the second replaces the first', async () => {
   await master.server?.stop();
   await cp(at('master'), at('other'), { recursive: true });
-  await keelson('cluster', 'recover');
-  await output(master.keelson('cluster', 'recover', '--data-dir=other'));
+  await keelson('cluster', 'recover', '--allow-data-loss');
+  await output(master.keelson('cluster', 'recover', '--allow-data-loss', '--data-dir=other'));
   const first = master.launch();
   await first.waitFor(/a restore or recovery has replaced this cluster/, WAIT.timeoutMs);
   assert.equal(await first.exited, 3);
@@ -148,7 +159,7 @@ test('a revocation that was archived under a later key is applied when the clust
   await master.server?.stop();
   await rm(at('master'), { recursive: true });
   await rename(at('other'), at('master'));
-  assert.match(await keelson('cluster', 'recover'), /continues under another key/);
+  assert.match(await keelson('cluster', 'recover', '--allow-data-loss'), /continues under another key/);
   await master.start();
   await master.server?.waitFor(/checked the archive that the recovery could not reach/, WAIT.timeoutMs);
   await eventually('the revocation', async () => !(await accepts('good')), WAIT);

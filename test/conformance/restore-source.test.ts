@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { KEELSON } from '../kit/cluster.ts';
@@ -33,18 +33,24 @@ before(async () => {
   await eventually('a base and the keys in the archive', isArchived, WAIT);
 });
 
-test('a master is not restored beside its source, and writes nothing', async () => {
-  const { code, stderr } = await copy.keelson('server', '--restore=latest', ...ARCHIVE);
-  assert.match(stderr, /timeline 1 is still running; stop all its masters first/);
-  assert.equal(code, 2);
-  assert.deepEqual(await readdir(copy.home), []);
-});
-
-test('a restore that starts nothing warns of its source', async () => {
-  const { code, stdout, stderr } = await copy.keelson('backup', 'restore', '--latest', '--data-dir=copy', ...ARCHIVE);
-  assert.match(stderr, /timeline 1 is still running; stop it before you start the copy/);
-  assert.match(stdout, /^Restored revision/);
-  assert.equal(code, 0);
+test('no command restores a master beside its source without consent, and none writes anything', async () => {
+  await output(source.keelson('snapshot', 'save', join(folder, 'early.db')));
+  const results = await Promise.all([
+    copy.keelson('server', '--restore=latest', ...ARCHIVE),
+    copy.keelson('backup', 'restore', '--latest', '--data-dir=a', ...ARCHIVE),
+    copy.keelson('snapshot', 'restore', join(folder, 'early.db'), `--pki=${source.dataDir}/pki`, '--data-dir=b'),
+  ]);
+  for (const { stderr } of results)
+    assert.match(stderr, /is still running, .* Nothing was changed; --allow-data-loss accepts the loss\n$/);
+  assert.deepEqual(
+    results.map(({ code }) => code),
+    [2, 1, 1],
+  );
+  const left = await readdir(copy.home, { recursive: true, withFileTypes: true });
+  assert.deepEqual(
+    left.filter((entry) => !entry.isDirectory()),
+    [],
+  );
 });
 
 test('an interrupted restore fails, and only its repetition starts a master', async () => {
@@ -73,7 +79,12 @@ test('an interrupted restore fails, and only its repetition starts a master', as
   await writeFile(join(source.dataDir, 'restore-request'), `--restore latest --backup-url file://${folder}/archive`);
   await rename(join(store, 'restoring'), join(store, 'restored'));
   await assertRejected();
+  await mkdir(join(source.dataDir, 'pki'));
+  for (const name of ['ca.key', 'notes.txt']) await writeFile(join(source.dataDir, 'pki', name), 'only copy');
   assert.match(await source.start(restore), /^Restored revision/m);
+  const aside = (await readdir(source.dataDir)).find((name) => name.startsWith('pki.replaced-')) ?? assert.fail();
+  for (const path of ['pki/notes.txt', `${aside}/ca.key`])
+    assert.equal(await readFile(join(source.dataDir, path), 'utf8'), 'only copy');
 });
 
 test('a master from before a restore serves nothing, and its status does not advise to start the others', async () => {
@@ -94,7 +105,9 @@ test('a master from before a restore serves nothing, and its status does not adv
 test('a trial restore stops nothing, both sides report it, and a balancer stays with the source', async () => {
   await output(source.keelson('snapshot', 'save', join(folder, 'trial.db')));
   await reader.follow('backup/recovery.md#Set old data aside', { only: /mv/, on: copy });
-  await output(copy.keelson('snapshot', 'restore', join(folder, 'trial.db'), `--pki=${source.dataDir}/pki`));
+  await output(
+    copy.keelson('snapshot', 'restore', join(folder, 'trial.db'), `--pki=${source.dataDir}/pki`, '--allow-data-loss'),
+  );
   await copy.start(['server', '--init']);
   for (const [machine, expected] of [
     [source, /is generation 2, and generation 3 .* accepts writes too/],
@@ -116,7 +129,7 @@ test('a trial restore stops nothing, both sides report it, and a balancer stays 
 
 test('a master that hears of its successor only after its start stops, and one command overrides that', async () => {
   await Promise.all(machines.map(({ server }) => server?.stop()));
-  await output(copy.keelson('cluster', 'recover'));
+  await output(copy.keelson('cluster', 'recover', '--allow-data-loss'));
   await copy.start();
   await copy.server?.stop();
   await source.start();

@@ -4,7 +4,7 @@ import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import { rangeOf } from '../../apiserver/store/range-request.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { warnOfLosses, withOlderRevisions } from '../../server/kubeadm/older-release.ts';
+import { findLosses, withOlderRevisions } from '../../server/kubeadm/older-release.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 
 const REVISION = '/registry/controllerrevisions/default/a';
@@ -67,7 +67,7 @@ test('an export names the objects that an older release reads in part, or not at
     metadata: { name },
     template: { spec },
   });
-  const { kv, reader, said } = await storeWith(
+  const { kv, reader } = await storeWith(
     {
       '/registry/deviceclasses/gpu': {
         kind: 'DeviceClass',
@@ -79,8 +79,7 @@ test('an export names the objects that an older release reads in part, or not at
     },
     33,
   );
-  await warnOfLosses(kv, reader);
-  assert.deepEqual(said, [
+  assert.deepEqual(await findLosses(kv, reader), [
     '/registry/deviceclasses/gpu: Kubernetes 1.33 cannot read it',
     '/registry/podtemplates/default/new: Kubernetes 1.33 drops hostnameOverride',
   ]);

@@ -338,7 +338,7 @@ test('no generation begins with an unprotected volume, after a crash at any writ
     const store = await viewOf(member.kv);
     const records = await readRecords(store.under);
     const plan = { ...(await planOf({}, records, {})), point: { ...store, records } };
-    const forecast = await findConsequences(plan, { host: nodeHost, store, originOf: () => undefined });
+    const forecast = await findConsequences(plan, { host: nodeHost, store, originOf: () => undefined }, {});
     let count = 0;
     const txn: KvClient['txn'] = (...call) =>
       ++count === failing ? Promise.reject(new StoreError(code, 'injected')) : member.kv.txn(...call);

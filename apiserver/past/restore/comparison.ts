@@ -12,6 +12,7 @@ import type { StoredPoint } from './stored-point.ts';
 export interface Compared {
   readonly place: Located;
   readonly fate: Fate;
+  readonly isAbsent: boolean;
   /** Undefined if its kind is only counted. */
   readonly rules: Rules | undefined;
   /** Undefined without rules, or if a state cannot be read. */
@@ -89,7 +90,7 @@ export class Comparison {
       for (const value of later.under(resourcePrefix(this.#prefix, definition), extent)) {
         const place = this.#point.objects.locateKey(definition, value.key);
         const difference = rules && (await this.#decode(place, value, laterDefinition));
-        yield { place, fate: value.fate, rules, difference };
+        yield { place, fate: value.fate, isAbsent: value.isAbsent === true, rules, difference };
       }
     }
   }

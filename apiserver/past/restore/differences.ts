@@ -72,7 +72,8 @@ const forgotten = (later: KubeObject): Finding | false => !hasController(later) 
 const suspended = (old: Job | CronJob, later: Job | CronJob): Finding | false =>
   !old.spec.suspend && later.spec.suspend === true && { effect: 'work-returns', detail: 'suspended', kubectl: SUSPEND };
 const repeating = (detail: string): Finding => ({ effect: 'work-repeats', detail, kubectl: DELETE });
-const isOpen = (old: Job): boolean => endOfJob(old) === undefined && !isTerminating(old);
+/** Reports whether a Job has work left. */
+export const isOpen = (old: Job): boolean => endOfJob(old) === undefined && !isTerminating(old);
 
 const job: Rules<Job> = {
   deleted: (old, last) => isOpen(old) && repeating(endOfJob(last) ?? 'deleted'),
@@ -198,7 +199,8 @@ const REGRANTED: Finding = { effect: 'access-returns', kubectl: DELETE };
 const granting = (...fields: readonly string[]): Rules => ({ ...restricting(...fields), deleted: () => REGRANTED });
 
 const TOKEN_TYPES = ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token'];
-const isToken = ({ type = '' }: Secret): boolean => TOKEN_TYPES.includes(type);
+/** Reports whether the API server accepts the token in a Secret only while that Secret exists. */
+export const isToken = ({ type = '' }: Secret): boolean => TOKEN_TYPES.includes(type);
 const isHelmRecord = ({ type }: Secret): boolean => type === 'helm.sh/release.v1';
 const secretChange = (old: Secret, later: Secret): Finding | false =>
   !isHelmRecord(old) && !sameJson(old.data, later.data) && { effect: 'access-changed' };

@@ -59,6 +59,16 @@ const EFFECTS = {
     text: 'return with all that they contained, although they were deleted later',
     advice: 'Check their objects before you resume the controllers',
   },
+  'work-finished': {
+    topic: 'work',
+    text: 'have run since, and get their later status',
+    advice: 'They do not repeat that work, unless you restore with --allow-rerun',
+  },
+  'work-withheld': {
+    topic: 'work',
+    text: 'do not run, because they were deleted later and may have finished',
+    advice: "To run one, set a Job's spec.suspend to false, or create the Pod again",
+  },
   'work-repeats': {
     topic: 'work',
     text: 'run again, although they have run since',
@@ -126,10 +136,20 @@ const EFFECTS = {
     text: 'lose a later change',
     advice: 'Repeat it. Reboot a node that has joined again, if its Pod range differs',
   },
+  'kubelet-newer': {
+    topic: 'nodes',
+    text: 'have a kubelet that is newer than the restored release, which Kubernetes does not support',
+    advice: 'Upgrade the cluster again (docs/operating/upgrading-kubernetes.md)',
+  },
   'node-ahead': {
     topic: 'nodes',
     text: 'have machines that keep state from after the point',
     advice: 'Save or remove it (docs/reference/recovery-plan.md#what-the-machines-keep)',
+  },
+  'token-withheld': {
+    topic: 'access',
+    text: 'have tokens that were deleted or changed later',
+    advice: 'The earlier tokens stay invalid, unless you restore with --allow-deleted-tokens',
   },
   'access-returns': {
     topic: 'access',

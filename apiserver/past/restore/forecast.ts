@@ -1,24 +1,25 @@
 import { counted } from '../../../base/counted.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import type { StatefulSet } from '../../api/apps/stateful-set.ts';
+import type { Node } from '../../api/core/node.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
-import { groupResource } from '../../registry/object-meta.ts';
-import { bytesForStore } from '../../registry/stored-form.ts';
-import { withKeys } from '../../scheme/pending-key.ts';
+import type { Release } from '../../scheme/releases.ts';
 import { isReadable, type Known, Model } from '../forecast/model.ts';
 import { isReclaimed } from '../forecast/volumes.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind, type Located } from '../objects.ts';
-import { type PastValue, valueAt } from '../span.ts';
+import type { Change } from '../span.ts';
+import { isOwnChange } from './built-in.ts';
 import { type Compared, Comparison } from './comparison.ts';
+import { type Allowed, Corrector } from './corrector.ts';
 import { type KindCount, KindCounts } from './counts.ts';
 import { findDeletions } from './deletions.ts';
 import { type Difference, judge } from './differences.ts';
 import { type Effect, Findings, KEPT_LABEL, patching } from './effects.ts';
 import { findDoomed, findLaterUse, isFreedLater, retainsLater } from './endangered.ts';
 import type { LaterState } from './later-state.ts';
-import { Leftovers } from './leftovers.ts';
+import { findNewerKubelet, Leftovers } from './leftovers.ts';
 import { StoredPoint, type StoredState } from './stored-point.ts';
 
 /** A history that has continued after the point. */
@@ -26,16 +27,22 @@ export interface LaterHistory {
   readonly place: string;
   /** Set if it began at this revision by mistake. The writes that it never received are then no changes. */
   readonly branchRevision?: number | undefined;
+  /** Set if it descends from this earlier revision, so that it may lack an object without having deleted it. */
+  readonly forkRevision?: number | undefined;
   /** Adds its writes to `state`. `fault` says why some are missing. */
   read(state: LaterState, timeoutMs: number): Promise<{ readonly isComplete: boolean; readonly fault?: string }>;
 }
 
 /** What is known about the time after the point. */
-export interface Afterwards {
+export interface Afterwards extends Allowed {
   /** The newest first. */
   readonly histories: readonly LaterHistory[];
   /** Why the newest state may not be among them, if so. */
   readonly gap: string | undefined;
+  /** Set if the gap is an archive that exists but cannot be read. */
+  readonly isUnread?: boolean;
+  /** The Kubernetes release that will serve the point. */
+  readonly release: Release;
   /** The prefixes of the keys that the restore itself deletes. */
   readonly dropped: readonly string[];
 }
@@ -47,8 +54,10 @@ export interface RestoreForecast {
   /** What could not be predicted, and why. */
   readonly unknown: readonly string[];
   /** The new values of the volumes to keep, each with the revision that it replaces. */
-  readonly keptVolumes: readonly PastValue[];
-  /** Set if only a pause of the controllers protects some volume. */
+  readonly keptVolumes: readonly Change[];
+  /** The writes that keep work finished and tokens deleted, in the same form. */
+  readonly corrections: readonly Change[];
+  /** Set if only a pause of the controllers protects some volume, or keeps finished work from running again. */
   readonly needsPause: boolean;
 }
 
@@ -58,11 +67,17 @@ export const forecastRestore = (state: StoredState, afterwards: Afterwards): Pro
 
 const RETAIN = { persistentVolumeReclaimPolicy: 'Retain' } as const;
 
+function retain({ metadata, spec }: PersistentVolume): void {
+  metadata.labels = { ...metadata.labels, [KEPT_LABEL]: spec.persistentVolumeReclaimPolicy ?? '' };
+  Object.assign(spec, RETAIN);
+}
+
 class Forecaster {
   readonly #state: StoredState;
   readonly #afterwards: Afterwards;
   readonly #point: StoredPoint;
   readonly #comparison: Comparison;
+  readonly #corrector: Corrector;
   readonly #findings = new Findings();
   readonly #counts = new KindCounts();
   readonly #leftovers = new Leftovers();
@@ -72,6 +87,8 @@ class Forecaster {
   /** The keys of the StatefulSets that get back a policy which deletes their claims. */
   readonly #retaining = new Set<string>();
   readonly #unreadable = new Set<string>();
+  /** Set if a later history could not be compared completely. */
+  #hasFailed = false;
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(state: StoredState, afterwards: Afterwards) {
@@ -79,6 +96,7 @@ class Forecaster {
     this.#afterwards = afterwards;
     this.#point = new StoredPoint({ ...state, read: (...query) => this.#inTime(state.read(...query)) });
     this.#comparison = new Comparison(this.#point, state.prefix);
+    this.#corrector = new Corrector(this.#point, this.#findings, afterwards);
   }
 
   async run(): Promise<RestoreForecast> {
@@ -87,8 +105,7 @@ class Forecaster {
     const all = (definition ? await model.list(definition, '') : []) as readonly Known<PersistentVolume>[];
     const volumes = all.filter((volume) => isReadable(volume) && isReclaimed(volume.object));
     await this.#findEndangered(model, volumes, { fate: 'is gone or will be deleted' });
-    if (!(await this.#compareAll()))
-      await this.#attempt('the unfinished work', PAST_LIMITS.pointMs, () => this.#judgeAlone());
+    if (!(await this.#compareAll())) await this.#findUnfinished();
     await this.#attempt('the unfinished deletions', PAST_LIMITS.pointMs, async () => {
       for await (const [place, finding] of findDeletions(this.#point)) this.#findings.add(place, finding);
     });
@@ -111,12 +128,13 @@ class Forecaster {
     const [example] = this.#unreadable;
     if (example !== undefined)
       this.#unknown.push(`${counted(this.#unreadable.size, 'object')} could not be read, such as ${example}`);
-    const needsPause = atRisk.length + failed.length > 0;
+    const needsPause = atRisk.length + failed.length > 0 || this.#hasFailed || this.#corrector.hasFailed;
     return {
       effects: this.#findings.effects,
       kinds: this.#counts.all,
       unknown: this.#unknown,
       keptVolumes,
+      corrections: this.#corrector.writes,
       needsPause,
     };
   }
@@ -145,15 +163,14 @@ class Forecaster {
         this.#comparison.includeAllKinds(),
       );
     const endMs = this.#state.clock.nowMs() + PAST_LIMITS.laterMs;
-    let isKnown = gap === undefined;
     for (const history of histories) {
       const subject = `the changes in ${history.place}`;
       const isDone = await this.#attempt(subject, endMs - this.#state.clock.nowMs(), async () => {
-        isKnown = (await this.#compare(history)) && isKnown;
+        if (!(await this.#compare(history))) this.#hasFailed = true;
       });
-      isKnown &&= isDone;
+      if (!isDone) this.#hasFailed = true;
     }
-    return isKnown;
+    return gap === undefined && !this.#hasFailed;
   }
 
   /** Reports whether all of the history could be read. */
@@ -163,20 +180,27 @@ class Forecaster {
     if (fault !== undefined) this.#unknown.push(`some changes in ${history.place} could not be read: ${fault}`);
     for (const prefix of later.abandoned) this.#unknown.push(`${history.place} has too many objects under ${prefix}`);
     for await (const compared of this.#inTime(this.#comparison.differences(later, extent)))
-      if (!this.#afterwards.dropped.some((prefix) => compared.place.key.startsWith(prefix))) this.#judge(compared);
+      if (!this.#afterwards.dropped.some((prefix) => compared.place.key.startsWith(prefix)))
+        await this.#judge(compared, history);
     return fault === undefined;
   }
 
-  #judge({ place, fate, rules, difference }: Compared): void {
+  async #judge(compared: Compared, { forkRevision = Number.POSITIVE_INFINITY }: LaterHistory): Promise<void> {
+    const { place, fate, rules, difference } = compared;
     this.#counts.add(place, fate);
     if (rules === undefined) return;
     if (difference === undefined) {
       const finding = rules.unread?.[fate];
       if (finding === undefined) this.#unreadable.add(place.key);
       else this.#findings.add(place, finding);
+      if (rules.alone !== undefined && fate !== 'forgotten') this.#hasFailed = true;
       return;
     }
-    for (const finding of judge(rules, difference)) this.#findings.add(place, finding);
+    await this.#corrector.correct(compared, difference, forkRevision);
+    for (const finding of isOwnChange(place, difference) ? [] : judge(rules, difference))
+      if (!this.#corrector.prevents(place, finding)) this.#findings.add(place, finding);
+    const newer = isKind(place, 'Node') && findNewerKubelet(difference as Difference<Node>, this.#afterwards.release);
+    if (newer) this.#findings.add(place, newer);
     this.#leftovers.add(place, difference);
     const keep = (name = '', reason?: string): void => {
       if (reason !== undefined && !this.#reasons.has(name)) this.#reasons.set(name, reason);
@@ -188,6 +212,14 @@ class Forecaster {
       keep((difference.last as PersistentVolumeClaim).spec.volumeName, 'its claim gets an earlier owner back');
   }
 
+  /** Lists the work that may have finished. An archive that cannot be read may show that it has. */
+  async #findUnfinished(): Promise<void> {
+    const { isUnread, allowsRerun } = this.#afterwards;
+    const isDone = await this.#attempt('the unfinished work', PAST_LIMITS.pointMs, () => this.#judgeAlone());
+    const mayRepeat = !isDone || this.#findings.effects.some(({ id }) => id === 'work-unfinished');
+    if (isUnread && mayRepeat && !allowsRerun) this.#hasFailed = true;
+  }
+
   async #judgeAlone(): Promise<void> {
     const { objects, past } = this.#point;
     for (const [definition, { alone }] of this.#comparison.judged) {
@@ -196,36 +228,24 @@ class Forecaster {
         const object = await objects.shown(definition, value);
         if (typeof object === 'string') this.#unreadable.add(place.key);
         const finding = typeof object !== 'string' && alone(object);
-        if (finding) this.#findings.add(place, finding);
+        if (finding && !this.#corrector.prevents(place, finding)) this.#findings.add(place, finding);
       }
     }
   }
 
-  async #keep(volumes: readonly Located[]): Promise<{ keptVolumes: PastValue[]; failed: Located[] }> {
-    const keptVolumes: PastValue[] = [];
+  async #keep(volumes: readonly Located[]): Promise<{ keptVolumes: Change[]; failed: Located[] }> {
+    const keptVolumes: Change[] = [];
     const failed: Located[] = [];
     const endMs = this.#state.clock.nowMs() + PAST_LIMITS.pointMs;
     for (const volume of volumes) {
-      const kept = this.#state.clock.nowMs() < endMs && (await this.#retained(volume).catch(() => undefined));
+      const kept =
+        this.#state.clock.nowMs() < endMs && (await this.#point.rewrite(volume, retain).catch(() => undefined));
       if (kept) {
         keptVolumes.push(kept);
         this.#findings.add(volume, { effect: 'volume-kept', detail: this.#reasons.get(volume.name) });
       } else failed.push(volume);
     }
     return { keptVolumes, failed };
-  }
-
-  /** Returns undefined if writing the volume back would lose a field. Errors: TransformError. */
-  async #retained({ definition, key }: Located): Promise<PastValue | undefined> {
-    const stored = await valueAt(this.#point.past.now, key);
-    const decoded = stored && (await this.#point.objects.decode(definition, stored));
-    if (stored === undefined || typeof decoded !== 'object' || decoded.unknown.length > 0) return undefined;
-    const { metadata, spec } = decoded.object as PersistentVolume;
-    metadata.labels = { ...metadata.labels, [KEPT_LABEL]: spec.persistentVolumeReclaimPolicy ?? '' };
-    Object.assign(spec, RETAIN);
-    const transformer = this.#state.transformerOf(groupResource(definition));
-    const value = await withKeys(() => transformer.toStorage(bytesForStore(definition, decoded.object), key));
-    return { ...stored, value };
   }
 
   async #attempt(subject: string, timeoutMs: number, work: () => Promise<void>): Promise<boolean> {

@@ -9,6 +9,8 @@ export interface LaterValue {
   readonly fate: Fate;
   /** Its last value, unless that is unknown, is the point's, or did not fit. */
   readonly last: PastValue | undefined;
+  /** Set if the history has no trace of the key, so that it may never have had it. */
+  readonly isAbsent?: boolean;
 }
 
 /** The budget of each rank of resources, and the share of it up to which their values are kept. */
@@ -96,7 +98,7 @@ export class LaterState {
       if (this.#isInherited(Math.max(deletedAt, putAt), revisions.get(key))) continue;
       const last = value && { key, revision: putAt, value };
       if (deletedAt >= putAt) {
-        if (revisions.has(key)) yield { key, fate: 'returned', last };
+        if (revisions.has(key)) yield { key, fate: 'returned', last, isAbsent: deletedAt === 0 };
       } else if (putAt !== revisions.get(key)) yield { key, fate: revisions.has(key) ? 'changed' : 'forgotten', last };
     }
   }

@@ -1,9 +1,11 @@
 /** Collects, for each node, what its machine has got since the point and keeps after a restore. */
 
+import { versionIn } from '../../../base/semantic-version.ts';
 import type { Node } from '../../api/core/node.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { Pod } from '../../api/core/pod.ts';
 import type { VolumeAttachment } from '../../api/storage/volume-attachment.ts';
+import { minorOf, type Release } from '../../scheme/releases.ts';
 import { nodesOfDisk } from '../forecast/disks.ts';
 import { controllerOf, type Kind } from '../forecast/model.ts';
 import { PAST_LIMITS } from '../limits.ts';
@@ -48,6 +50,15 @@ const isWritten = ({ spec }: Pod, volume: string): boolean =>
 function programsOf({ status: { nodeInfo } }: Node): readonly string[] {
   const { kubeletVersion, containerRuntimeVersion } = nodeInfo ?? {};
   return [kubeletVersion && `kubelet ${kubeletVersion}`, containerRuntimeVersion].flatMap((each) => each || []);
+}
+
+/** Returns a finding if a node has later got a kubelet that is newer than a release. */
+export function findNewerKubelet({ last, isDeleted }: Difference<Node>, release: Release): Finding | false {
+  const version = last.status.nodeInfo?.kubeletVersion ?? '';
+  // A simulated node takes the version of its API server.
+  if (isDeleted || version.endsWith('+keelson')) return false;
+  const [, minor = 0] = versionIn(version) ?? [];
+  return minor > minorOf(release) && { effect: 'kubelet-newer', detail: version };
 }
 
 /** The leftovers of all nodes. */

@@ -1,10 +1,13 @@
 import type { Clock } from '../../../io/interfaces.ts';
 import type { GroupResource } from '../../errors.ts';
 import { Catalog } from '../../registry/catalog.ts';
+import { groupResource } from '../../registry/object-meta.ts';
+import { bytesForStore } from '../../registry/stored-form.ts';
+import { withKeys } from '../../scheme/pending-key.ts';
 import { KeyUnavailable } from '../../store/encryption/transformer.ts';
 import { builtInResources, type CheckOptions } from '../../store-check/stored-resources.ts';
-import { PastObjects } from '../objects.ts';
-import type { Point, Span } from '../span.ts';
+import { type Located, PastObjects } from '../objects.ts';
+import { type Change, type Point, type Span, valueAt } from '../span.ts';
 
 /** A store on which no API server runs. */
 export interface StoredState extends Pick<CheckOptions, 'prefix' | 'transformerOf'> {
@@ -18,6 +21,7 @@ export class StoredPoint {
   readonly past: { readonly now: Point };
   /** The resources whose KMS has failed. It is not asked again, because each attempt may wait for a timeout. */
   readonly unavailable = new Map<string, KeyUnavailable>();
+  readonly #transformerOf: StoredState['transformerOf'];
 
   constructor({ prefix, transformerOf, read, clock }: StoredState) {
     const unknown = (): undefined => undefined;
@@ -35,7 +39,24 @@ export class StoredPoint {
         throw error;
       }
     };
+    this.#transformerOf = transformerOf;
     this.past = { now: { span, revision: 0 } };
     this.objects = new PastObjects({ store: { prefix, reveal }, catalog, clock }, { ...this.past, states: none });
+  }
+
+  /**
+   * Returns the write that changes an object, with the revision that it replaces, or undefined if that would lose a
+   * field. Errors: TransformError.
+   */
+  async rewrite<T>({ definition, key }: Located, change: 'delete' | ((draft: T) => void)): Promise<Change | undefined> {
+    const stored = await valueAt(this.past.now, key);
+    if (stored === undefined) return undefined;
+    if (change === 'delete') return { ...stored, value: undefined };
+    const decoded = await this.objects.decode(definition, stored);
+    if (typeof decoded !== 'object' || decoded.unknown.length > 0) return undefined;
+    change(decoded.object as T);
+    const transformer = this.#transformerOf(groupResource(definition));
+    const value = await withKeys(() => transformer.toStorage(bytesForStore(definition, decoded.object), key));
+    return { ...stored, value };
   }
 }

@@ -60,7 +60,9 @@ export const restoreWithoutArchive: Episode = async (life, controls) => {
     life.archivedSince = life.archived.revision;
   } else controls.partition(lab.boxes, [ARCHIVE]);
   await reinstall(life, box);
-  await runOrFail(life, box, ['snapshot restore', file, `--pki=${pki}`]);
+  const line = ['snapshot restore', file, `--pki=${pki}`] as const;
+  if ((await life.run(line, { on: box })).code === 0) lab.fail('a restore without its archive needs no consent');
+  await runOrFail(life, box, [...line, '--allow-data-loss']);
   box.flags = { init: 'true' };
   if (!(await startSuccessor(life, [box]))) return failToStart(life, [box]);
   await life.pause(30_000);

@@ -34,7 +34,7 @@ export const returnOldMasters: Episode = async (life, controls) => {
   const isRecovery = originals.length > 1 && prng.chance(0.4);
   const skewMs = isRecovery ? 0 : drawSkewMs(life);
   const successor = isRecovery ? originals[0] : await restoreCopy(life);
-  if (isRecovery) await runOrFail(life, successor, ['cluster recover']);
+  if (isRecovery) await runOrFail(life, successor, ['cluster recover', '--allow-data-loss']);
   const hasArchive = isRecovery || successor.archiveUrl !== undefined;
   life.wanted.add(successor);
   controls.setClockSkew(successor, skewMs);
@@ -115,7 +115,7 @@ async function checkStopped(
 async function overrule(life: Life, { old, successor }: Sides): Promise<void> {
   keepUpTo(life, await loseCluster(life), life.replicated);
   life.wanted.delete(successor);
-  for (const box of old) await runOrFail(life, box, ['cluster resume']);
+  for (const box of old) await runOrFail(life, box, ['cluster resume', '--allow-data-loss']);
   if (!(await startSuccessor(life, old))) return failToStart(life, old);
   await awaitWrites(life, old);
   await sleep(life.lab.clock, GENERATION_LIMITS.readArchiveMs);

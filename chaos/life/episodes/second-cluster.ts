@@ -70,14 +70,15 @@ export const recoverMinority: Episode = async (life, controls) => {
   await box.powerOff();
   box.history.isReplaced = true;
   const { code, message } = await life.run(['cluster recover'], { on: box });
-  if (reachesArchive && code === 0) return lab.fail(`${box.name} was recovered although its cluster writes`);
-  if (!reachesArchive && code !== 0) return lab.fail(`${box.name} cannot be recovered: ${message}`);
-  if (reachesArchive && prng.chance(0.3)) {
+  if (code === 0) return lab.fail(`${box.name} was recovered without consent, although its cluster writes`);
+  if (reachesArchive && !message.includes('is still running'))
+    return lab.fail(`a running cluster is not seen: ${message}`);
+  if (prng.chance(0.15)) {
     box.history.isReplaced = false;
     box.start();
     return checkSides(life, { phase: 'after a rejected recovery', running: [life.masters] });
   }
-  if (reachesArchive) await runOrFail(life, box, ['cluster recover', '--force']);
+  await runOrFail(life, box, ['cluster recover', '--allow-data-loss']);
   const checkBalancers = watchBalancers(life, controls, { majority, box });
   box.start();
   await life.pause(30_000);

@@ -51,7 +51,7 @@ export async function restoreCopy(life: Life): Promise<Box> {
   await box.erase();
   Object.assign(box.history, { isReplaced: true, isDamaged: false, isLeaving: false });
   box.archiveUrl = life.archiveUrl;
-  await runOrFail(life, box, ['backup restore', `--timeline=${life.archived.timeline}`]);
+  await runOrFail(life, box, ['backup restore', `--timeline=${life.archived.timeline}`, '--allow-data-loss']);
   if (life.prng.chance(0.4)) box.archiveUrl = undefined;
   box.flags = { init: 'true' };
   return box;

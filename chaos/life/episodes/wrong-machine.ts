@@ -12,7 +12,11 @@ export const useWrongMachine: Episode = async (life, controls) => {
   const pki = await box.savePki();
   const file = `${pki}-${life.nextNumber()}.db`;
   await runOrFail(life, box, ['snapshot save', file]);
-  const onMasters: readonly CommandLine[] = [['cluster recover'], ['cluster recover', '--force'], ['cluster resume']];
+  const onMasters: readonly CommandLine[] = [
+    ['cluster recover'],
+    ['cluster recover', '--allow-data-loss'],
+    ['cluster resume'],
+  ];
   const restores: readonly CommandLine[] = [
     ['snapshot restore', file, `--pki=${pki}`],
     ['backup restore', `--timeline=${life.archived.timeline}`],
@@ -23,7 +27,7 @@ export const useWrongMachine: Episode = async (life, controls) => {
   // A cluster that has continued beside a successor may replace that at any time, which must do no harm.
   const mayResume = recordOf(box)?.lineage?.generation?.outlived.length !== 0;
   await expectRejected(life, box, [...onMasters.slice(0, mayResume ? -1 : undefined), ...restores]);
-  if (mayResume) await life.run(['cluster resume'], { on: box });
+  if (mayResume) await life.run(['cluster resume', '--allow-data-loss'], { on: box });
   const { flags } = box;
   box.flags = { restore: 'latest' };
   await startOnce(life, box);
@@ -36,6 +40,7 @@ export const useWrongMachine: Episode = async (life, controls) => {
   empty.history.isReplaced = true;
   await expectRejected(life, empty, [...onMasters, ['cluster rebuild'], ['cluster remove', box.name]]);
   empty.archiveUrl = life.archiveUrl;
+  await expectRejected(life, empty, restores.slice(1));
   empty.flags = { restore: 'latest', 'restore-timeline': String(life.archived.timeline) };
   if (await startOnce(life, empty)) lab.fail(`${empty.name} has restored a cluster that still runs`);
   await checkSides(life, { phase: 'after the wrong commands', running: [life.masters] });

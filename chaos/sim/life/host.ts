@@ -62,6 +62,7 @@ export function createHost(placed: Placed): Host {
     copyStore: () => Promise.reject(new Error('a life has no dry runs')),
     copyOwner: async () => undefined,
     stretchToken: (token) => hash('sha512', token, 'buffer').subarray(0, 52),
+    terminalUser: () => undefined,
     printProgress: () => undefined,
     isTerminal: false,
     warn: (line) => site.note(() => `${label}: warning: ${line}`),

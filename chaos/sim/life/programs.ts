@@ -12,6 +12,7 @@ import { withArchive } from '../../../server/archive/open.ts';
 import { pruneReport, removeReport } from '../../../server/backup/deletions.ts';
 import { verifyReport } from '../../../server/backup/reports.ts';
 import { restoreReport } from '../../../server/backup/restore.ts';
+import { consentOn } from '../../../server/host/consent.ts';
 import { requestBase } from '../../../server/master/backup/bases.ts';
 import { forgetArchives } from '../../../server/master/backup/forget.ts';
 import { reissueLeaves } from '../../../server/master/keys/renewal.ts';
@@ -82,8 +83,9 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
   'cluster remove': ({ machine, first, print }) => removeMaster(machine, { ...FOR_REAL, which: first, print }),
   'cluster rebuild': ({ machine, print }) => rebuildMaster(machine, { print }),
   'cluster recover': async ({ machine, flag, print }) =>
-    linesOf(await recoverMaster(machine, { ...FOR_REAL, isForced: flag('force') !== undefined })).forEach(print),
-  'cluster resume': async ({ machine, print }) => linesOf(await resumeMaster(machine, FOR_REAL)).forEach(print),
+    linesOf(await recoverMaster(machine, { ...FOR_REAL, allowsDataLoss: allowsDataLoss(flag) })).forEach(print),
+  'cluster resume': async ({ machine, flag, print }) =>
+    linesOf(await resumeMaster(machine, { ...FOR_REAL, allowsDataLoss: allowsDataLoss(flag) })).forEach(print),
   'config set': configure,
   'config unset': configure,
   'secrets give-up': ({ machine, flag, print }) => giveUp(machine, { confirm: flag('confirm'), print }),
@@ -94,7 +96,12 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
           ...requireRecord(machine),
           leaves: masterLeaves(machine, { apiHosts: [], storeHosts: [] }),
         })
-      : rotateAuthorities(machine, { isFinal: flag('finish') !== undefined, timeoutMs: TIMEOUT_MS, print }),
+      : rotateAuthorities(machine, {
+          isFinal: flag('finish') !== undefined,
+          consent: consentOn(machine, 'allow-lockout', flag('allow-lockout') !== undefined),
+          timeoutMs: TIMEOUT_MS,
+          print,
+        }),
   'certs revoke': ({ machine, first, flag, print }) => {
     const [user, untilMs] = [flag('user'), machine.clock.wallMs()];
     return revoke(machine, user ? { users: [user], untilMs, allowsUnlisted: true } : { certificate: first }, print);
@@ -105,7 +112,11 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
       await machine.disk.writeFileAtomically(first, Buffer.concat(pieces.map(({ blob }) => blob)));
     }),
   'snapshot restore': async ({ machine, first, flag, print }) => {
-    const settings = { ...restoreSettings(new Map([['data-dir', machine.root]])), pki: flag('pki') ?? '' };
+    const settings = {
+      ...restoreSettings(new Map([['data-dir', machine.root]])),
+      pki: flag('pki') ?? '',
+      allowsDataLoss: allowsDataLoss(flag),
+    };
     describePlan(await restoreMasterSnapshot(first, settings, machine)).forEach(print);
   },
   'controllers resume': ({ machine }) => resumeControllers(machine),
@@ -135,6 +146,7 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
       member: restoreSettings(new Map([['data-dir', machine.root]])),
       snapshotFile: undefined,
       certDir: undefined,
+      allowsDataLoss: allowsDataLoss(flag),
     };
     return report(invoked, (archive) =>
       restoreReport(archive, { ...to, target: { type: 'latest' }, timeline: Number(flag('timeline')) }, machine),
@@ -142,6 +154,8 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
   },
   'backup verify': (invoked) => report(invoked, (archive) => verifyReport(archive, undefined, invoked.machine)),
 };
+
+const allowsDataLoss = (flag: Invoked['flag']): boolean => flag('allow-data-loss') !== undefined;
 
 const linesOf = ({ summary, lines }: Outcome): readonly string[] => [
   ...(summary ? describePlan(summary) : []),

@@ -3,15 +3,17 @@
 import { dirname } from 'node:path';
 import { shell } from '../../../base/shell-word.ts';
 import { StoreError } from '../../../base/store-error.ts';
+import { requireConsent } from '../../../config/consent.ts';
 import { createFailure, ExitError, UsageError } from '../../../config/usage-error.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { abandonTakeover, switchTakeover, takeoverStatus } from '../../../takeover/control.ts';
+import { consentOn } from '../../host/consent.ts';
 import { CALL } from '../../host/limits.ts';
 import { using } from '../../host/wait.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { ACTIVE, COMPONENTS, moveManifests } from '../../kubeadm/manifests.ts';
-import { warnOfLosses, withOlderRevisions } from '../../kubeadm/older-release.ts';
+import { findLosses, withOlderRevisions } from '../../kubeadm/older-release.ts';
 import { removeMember } from '../../membership/remove.ts';
 import { explainErrors } from '../../process/explain.ts';
 import { type RolloutIo, withRolloutIo } from '../rollout/command.ts';
@@ -104,11 +106,13 @@ async function leaveCluster(machine: MasterMachine, record: AdoptedRecord): Prom
 
 interface ExportOptions {
   readonly print: Print;
+  readonly allowsDataLoss: boolean;
   readonly save: (file: string, member: KvClientOptions) => Promise<void>;
 }
 
 /** Stops all API servers, and saves the store for `revert`. */
-export async function exportTo(machine: MasterMachine, file: string, { print, save }: ExportOptions): Promise<void> {
+export async function exportTo(machine: MasterMachine, file: string, options: ExportOptions): Promise<void> {
+  const { print, save, allowsDataLoss } = options;
   const record = requireAdopted(machine);
   if (machine.files.exists(file)) throw new UsageError(`--export: ${file} exists already`);
   if (!machine.files.exists(dirname(file))) throw new UsageError(`--export: ${dirname(file)} does not exist`);
@@ -125,7 +129,8 @@ export async function exportTo(machine: MasterMachine, file: string, { print, sa
   };
   const older = findOlderReader(machine, record.kubeadm, print);
   await runStep(machine, { name: 'export', print }, async (io) => {
-    if (older !== undefined) await warnOfLosses(io.kv, older);
+    if (older !== undefined)
+      await requireConsent(consentOn(machine, 'allow-data-loss', allowsDataLoss), () => findLosses(io.kv, older));
     await exportStore(io, () => (older === undefined ? saveOwn() : withOlderRevisions(io.kv, older, saveOwn)));
   });
   print(

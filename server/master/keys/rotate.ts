@@ -1,6 +1,6 @@
 /** `keelson certs rotate --ca`. */
 
-import { messageOf } from '../../../base/error-message.ts';
+import { type Consent, requireConsent } from '../../../config/consent.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import {
   checkRollout,
@@ -18,6 +18,7 @@ import { runAudited } from '../state/audit/queue.ts';
 import { type ClusterState, readCluster } from '../state/cluster.ts';
 import type { MasterMachine } from '../state/directory.ts';
 import { type RotationTarget, readKeys } from '../state/keys/authorities.ts';
+import { masterLeaves } from '../state/keys/credentials.ts';
 import { findForeignKeys, readEvidence } from '../state/keys/fingerprints.ts';
 import {
   FINISHED,
@@ -28,20 +29,22 @@ import {
   reachedPhase,
   UNPUBLISHED_CAS,
 } from '../state/keys/rotation.ts';
-import { readCertificates } from '../state/revocations.ts';
+import { indexRevocations, REVOCATIONS, readCertificates } from '../state/revocations.ts';
 import { commit } from '../state/store.ts';
 import { listTokens, TOKENS } from '../state/token.ts';
 import { putRotation } from './change.ts';
 import { decideRequest, recipientsIn } from './decide.ts';
 import { PUBLISHING_RECONCILER } from './published-cas.ts';
 import { ROTATION_RECONCILER, stageAction, tokenAction } from './reconciler.ts';
-import { assertNodesRenewed } from './stale-nodes.ts';
+import { findLockouts } from './stale-clients.ts';
 
 export interface RotateOptions extends RotationTarget {
   /** Whether to drop the old keys, which a previous run has replaced. */
   readonly isFinal: boolean;
-  /** Whether nodes that depend on them cause only a warning. */
-  readonly isForced?: boolean;
+  /** Accepts the lockout of clients that depend on them. */
+  readonly consent: Consent;
+  /** Set if the operator has finished this rotation before a restore, and has thus accepted the lockout of users. */
+  readonly isRepeated?: boolean;
   /** How long it waits without progress. */
   readonly timeoutMs: number;
   readonly print: (line: string) => void;
@@ -61,6 +64,8 @@ export function rotateAuthorities(machine: MasterMachine, options: RotateOptions
 interface Run extends RotateOptions {
   /** The rotation that it has found. Another command may finish that or begin the next, which it must then leave alone. */
   readonly found: RotationState;
+  /** Set once the operator has accepted a lockout, so that a further attempt does not ask again. */
+  isAccepted?: boolean;
 }
 
 async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOptions): Promise<void> {
@@ -112,11 +117,7 @@ async function storeRequest(machine: MasterMachine, io: RolloutIo, run: Run): Pr
   if (request === undefined || isReplaced(state.rotation, run)) return true;
   // A master may have joined during the checks, and then lacks the current stage.
   if (findConflict(state, 'keys') !== undefined) return false;
-  if (request === 'finish')
-    await checkNodes(machine, io).catch((cause: unknown) => {
-      if (run.isForced) return machine.warn(messageOf(cause));
-      throw createFailure(`${messageOf(cause)}. Nothing was changed; --force continues anyway`, { cause });
-    });
+  if (request === 'finish') run.isAccepted ||= await requireConsent(run.consent, () => checkClients(machine, io, run));
   const { record } = state.rotation;
   const next: Rotation =
     request === 'begin' || record === undefined
@@ -132,10 +133,19 @@ async function storeRequest(machine: MasterMachine, io: RolloutIo, run: Run): Pr
   return true;
 }
 
-async function checkNodes(machine: MasterMachine, { kv }: RolloutIo): Promise<void> {
-  const exists = async (name: string): Promise<boolean> =>
-    (await apiOf(machine)('GET', `/api/v1/nodes/${encodeURIComponent(name)}`, { tolerated: NOT_FOUND })) !== undefined;
-  await assertNodesRenewed(await readCertificates(kv), { caPem: readKeys(machine).authorities['ca.crt'], exists });
+async function checkClients(machine: MasterMachine, { kv }: RolloutIo, run: Run): Promise<readonly string[]> {
+  const isRevoked = indexRevocations((await REVOCATIONS.read(kv)).value ?? []);
+  const nowMs = machine.clock.wallMs();
+  const valid = (await readCertificates(kv)).filter((each) => !isRevoked(each) && each.expiresMs > nowMs);
+  // The masters issue their own certificates again.
+  const own = masterLeaves(machine, { apiHosts: [], storeHosts: [] }).map(({ subject }) => subject.commonName);
+  return findLockouts(valid, {
+    caPem: readKeys(machine).authorities['ca.crt'],
+    nodeExists: async (name) =>
+      (await apiOf(machine)('GET', `/api/v1/nodes/${encodeURIComponent(name)}`, { tolerated: NOT_FOUND })) !==
+      undefined,
+    countsUser: (name) => run.isRepeated !== true && !own.includes(name),
+  });
 }
 
 async function createRotation(

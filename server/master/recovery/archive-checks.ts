@@ -1,7 +1,7 @@
-import type { Archive } from '../../../backup/archive.ts';
+import type { Archive, Timeline } from '../../../backup/archive.ts';
 import { TIMELINES } from '../../../backup/format/names.ts';
+import { CLOCK_LIMITS } from '../../../backup/limits.ts';
 import { findRunningSource, type SourceWatch } from '../../../backup/read/source.ts';
-import { S3Error } from '../../../backup/stores/s3-error.ts';
 import { type Checked, NO, unknown, yes } from '../../../base/checked.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import type { Host } from '../../host/host.ts';
@@ -12,11 +12,26 @@ import type { Values } from '../state/settings/values.ts';
 import { useArchive } from './gather.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 
-/**
- * Runs a check on an archive that responds, however slowly. The result is unknown if the archive gives no response at
- * all, or no longer exists. Errors: those of an archive that has responded.
- */
-export async function checkIfResponding<T>(
+/** The longest pause between the uploads of running masters. */
+export const MASTERS_QUIET_MS = CLOCK_LIMITS.masterHeartbeatMs + CLOCK_LIMITS.uploadMs;
+
+/** Returns the name of one of some timelines to which masters still write. */
+export function findWriter(
+  values: Values,
+  host: Host,
+  includes: (timeline: Timeline) => boolean,
+): Promise<Checked<string>> {
+  const what = `the archive ${nameArchive(values)}`;
+  return checkIfResponding(values, host, async (archive) => {
+    if (!(await archive.timelines()).some(includes))
+      return unknown(`${what} has no timeline of this cluster, and may not be mounted`);
+    const running = await findRunningSource(archive, { clock: host.clock, quietMs: MASTERS_QUIET_MS, includes });
+    return running === undefined ? NO : yes(`timeline ${running} of ${what}`);
+  });
+}
+
+/** Runs a check on an archive that responds, however slowly. The result is unknown after any failure. */
+async function checkIfResponding<T>(
   values: Values,
   host: Host,
   check: (archive: Archive) => Promise<Checked<T>>,
@@ -24,11 +39,10 @@ export async function checkIfResponding<T>(
   const { responseMs, checkMs } = RECOVERY_LIMITS;
   try {
     await useArchive(values, ({ store }) => store.list(TIMELINES, '', 1), { host, timeoutMs: responseMs });
+    return await useArchive(values, check, { host, timeoutMs: checkMs });
   } catch (error) {
-    if (error instanceof S3Error && error.s3Code !== 'NoSuchBucket') throw error;
     return unknown(`the archive ${nameArchive(values)} cannot be read: ${messageOf(error)}`);
   }
-  return useArchive(values, check, { host, timeoutMs: checkMs });
 }
 
 /** Returns the name of the archive to which a cluster has moved from `archive`, if it is seen to write there. */

@@ -2,8 +2,11 @@
 
 import { join } from 'node:path';
 import { shell } from '../../../base/shell-word.ts';
+import { requireConsent } from '../../../config/consent.ts';
+import { choicesOf, PLAN_FLAG_NAMES } from '../../../config/recovery-flags.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { createFailure, EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
+import { consentOn } from '../../host/consent.ts';
 import { CALL } from '../../host/limits.ts';
 import { writeCopy } from '../settings/local.ts';
 import { isOnEtcd } from '../state/adoption.ts';
@@ -12,10 +15,11 @@ import { hasStore, type MasterMachine } from '../state/directory.ts';
 import type { Lineage } from '../state/generation/generation.ts';
 import { digestOf, REPLACE_PKI, replaceAuthorities } from '../state/keys/authorities.ts';
 import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
-import { assertAlone } from './alone.ts';
+import { findCutOff, findResponding } from './alone.ts';
 import { commitPlan, nextSettings } from './commit.ts';
 import { describePlan, summarizePlan } from './describe.ts';
 import { type IsolatedMember, type StoppedMaster, withIsolatedMember } from './isolated-member.ts';
+import { findRestoreRisks, rejectStart } from './losses.ts';
 import { findObstacle } from './obstacle.ts';
 import type { GenerationPlan } from './plan.ts';
 import { planForDirectory } from './prepare.ts';
@@ -32,18 +36,15 @@ export async function beginAtStart(
   const { state, kubeadm, lineage } = record;
   const isRestored = state === 'founding' && kubeadm === undefined && lineage?.generation === undefined;
   if (state === 'joining' || !hasStore(machine) || (!isRestored && lineage?.pending === undefined)) {
-    if (given.get('pause-controllers'))
-      machine.warn('--pause-controllers is ignored, because this is not the first start after a restore');
+    for (const name of PLAN_FLAG_NAMES.filter((each) => given.get(each)))
+      machine.warn(`--${name} is ignored, because this is not the first start after a restore`);
     return lineage;
   }
   return withIsolatedMember(master, async (member) => {
     const { members } = await member.kv.memberList({ linearizable: false }, CALL);
     // A recovery that was interrupted before it removed the others has not happened.
     if (members.length > 1) return { ...lineage, pending: undefined };
-    if (!isRestored) {
-      const refuse = (finding: string): ExitError => createInterruptedError(finding, master);
-      await assertAlone(master, { cluster: member.cluster, isForced: lineage?.pending?.isForced, refuse });
-    }
+    if (!isRestored) await assertStillAlone(master, member);
     const store = await member.view();
     const options = {
       host: machine,
@@ -51,13 +52,33 @@ export async function beginAtStart(
       scratch: machine.root,
       record,
       given: isRestored ? given : undefined,
-      pausesControllers: given.get('pause-controllers') || lineage?.pending?.pausesControllers,
+      choices: choicesOf(given, lineage?.pending),
     };
     const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
     const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;
     if (obstacle !== undefined) throw new UsageError(obstacle.message, { cause: obstacle });
+    // The other commands that restore have asked already.
+    if (isRestored && given.has('restore'))
+      await requireConsent(consentOn(machine, 'allow-data-loss', given.get('allow-data-loss')), () =>
+        findRestoreRisks(plan),
+      ).catch(rejectStart);
     for (const line of describePlan(summarizePlan(plan))) print(line);
     return applyPlan(plan, { ...master, member });
+  });
+}
+
+/** Fails if the cluster of an interrupted recovery runs. A check that fails does not, because the recovery has begun. */
+async function assertStillAlone(master: StoppedMaster, member: IsolatedMember): Promise<void> {
+  const { machine, record } = master;
+  const responding = await findResponding(master);
+  if (responding !== undefined) throw createInterruptedError(responding, master);
+  if (record.others.length === 0 || record.lineage?.pending?.isForced) return;
+  (await findCutOff(master, await member.cluster())).match({
+    yes: (finding) => {
+      throw createInterruptedError(finding, master);
+    },
+    no: () => undefined,
+    unknown: (reason) => machine.warn(`cannot check again that the other masters have stopped: ${reason}`),
   });
 }
 

@@ -2,6 +2,8 @@
 
 import { join } from 'node:path';
 import type { Timeline } from '../../../backup/archive.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { consentOn } from '../../host/consent.ts';
 import type { OpenMember } from '../../member/open.ts';
 import { keysIn, urlIn, withKeys } from '../backup/naming.ts';
 import { rotateAuthorities } from '../keys/rotate.ts';
@@ -20,8 +22,9 @@ import type { ClusterSettings, UncheckedArchive } from '../state/settings/values
 import { commit, type Records } from '../state/store.ts';
 import { retireTokens } from './commit.ts';
 import { combine, type Evidence } from './evidence.ts';
-import { askArchive, findArchives, followDepartures } from './gather.ts';
+import { askArchive, findArchives, followDepartures, useArchive } from './gather.ts';
 import { LateSettings } from './late-settings.ts';
+import { deleteLateTokens } from './late-tokens.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { findMissingKeys, storedGeneration } from './plan.ts';
 import { readerOf, readRecords } from './point.ts';
@@ -76,7 +79,7 @@ async function catchUp(master: Master, member: OpenMember, task: Task): Promise<
   const { named, settings, late, read } = task;
   const url = urlIn(named.values);
   const records = await readRecords(readerOf(member.kv));
-  const evidence = read.get(url) ?? (await gather(master, records, task));
+  const evidence = read.get(url) ?? (await gather(master, { kv: member.kv, records }, task));
   const isRead = evidence.unchecked.every(({ values }) => urlIn(values) !== url);
   if (isRead) read.set(url, evidence);
   if ((isRead || evidence.lacksKey) && !(await applyTrust(master, member, { records, evidence }))) return 'retry';
@@ -98,8 +101,12 @@ async function catchUp(master: Master, member: OpenMember, task: Task): Promise<
   return 'done';
 }
 
-/** Reads an archive, and those to which the cluster has moved from it. */
-async function gather({ machine, logger }: Master, records: Records, { named, settings }: Task): Promise<Evidence> {
+/** Reads an archive, and those to which the cluster has moved from it. It deletes the tokens that the first has deleted. */
+async function gather(
+  { machine, logger }: Master,
+  { kv, records }: { readonly kv: KvClient; readonly records: Records },
+  { named, settings }: Task,
+): Promise<Evidence> {
   const writer = writerOf(storedGeneration(records));
   const url = urlIn(named.values);
   const keys = keysIn(named.values);
@@ -112,6 +119,15 @@ async function gather({ machine, logger }: Master, records: Records, { named, se
   const options = { host: machine, timeoutMs: RECOVERY_LIMITS.catchUpEvidenceMs };
   const found = combine([{ sealKeys: [sealKey] }, await askArchive({ ...named, values }, query, options)]);
   if (found.unchecked.length > 0 && !found.lacksKey) return found;
+  const { revision } = named;
+  // Another copy of the cluster may lack a token that it has never had.
+  const isSameGeneration = (later: Records): boolean => (storedGeneration(later).firstRevision ?? 0) <= revision;
+  const timelineIds = found.histories.flatMap(({ timeline, head, values }) =>
+    timeline !== undefined && revision < head.revision && isSameGeneration(values) ? timeline.id : [],
+  );
+  const search = { host: machine, settings, revision, timelineIds };
+  const keysOfTokens = await useArchive(values, (archive) => deleteLateTokens(kv, archive, search), options);
+  if (keysOfTokens.length > 0) logger.warn({ keys: keysOfTokens }, 'deleted tokens that the archive shows as deleted');
   const evidence = await followDepartures(found, query, options);
   const own = { place: machine.pki, authorities: readAuthorities(machine) };
   for (const warning of [...evidence.warnings, ...findMissingKeys(own, evidence)]) logger.warn({}, warning);
@@ -139,7 +155,8 @@ async function applyTrust(
   if (!backup.isLeader) return false;
   logger.warn({}, "the archive has replaced this cluster's CAs; rotating to the new ones");
   const print = (line: string): void => logger.info({}, line);
-  await rotateAuthorities(machine, { ...step, timeoutMs: MASTER_LIMITS.joinMs, print });
+  const consent = { ...consentOn(machine, 'allow-lockout'), ask: undefined };
+  await rotateAuthorities(machine, { ...step, consent, isRepeated: true, timeoutMs: MASTER_LIMITS.joinMs, print });
   return false;
 }
 

@@ -50,31 +50,35 @@ export async function commitPlan({ kv, raiseRevision }: WritableStore, plan: Gen
   });
   if ((await commit(kv, [noted], { when: [GENERATION.unchangedIn(point.records)] })) === undefined) return false;
   await retireTokens(kv, plan.deletedTokens);
-  const volumes = await keepVolumes(kv, plan);
-  if (volumes === 'changed') return false;
+  const objects = await writeObjects(kv, plan);
+  if (objects === 'changed') return false;
   const writes = Object.entries(mergedRecords(plan)).flatMap(([name, value]) =>
     value === undefined ? [] : [{ key: RECORDS[name as keyof typeof RECORDS].key, value }],
   );
   const compare = writes.map(({ key }) => unchangedSince(key, point.records.get(key)?.modRevision ?? 0));
   const success = writes.map(({ key, value }) => (value === null ? deletionOf(key) : put(key, JSON.stringify(value))));
   success.push(POINT_REVISION.delete());
-  if (plan.pausesControllers || volumes === 'rejected') success.push(...pauseWrites(storePrefixOf(plan.settings)));
+  if (plan.pausesControllers || objects === 'rejected') success.push(...pauseWrites(storePrefixOf(plan.settings)));
   return (await kv.txn({ compare, success, failure: [] }, CALL)).succeeded;
 }
 
-/** Gives the endangered volumes the policy Retain. A full store rejects that, which must not fail a recovery. */
-async function keepVolumes(kv: KvClient, { forecast }: GenerationPlan): Promise<'kept' | 'changed' | 'rejected'> {
+/** Retains the volumes, and corrects work and tokens. A full store rejects a put, which must not fail a recovery. */
+async function writeObjects(kv: KvClient, { forecast }: GenerationPlan): Promise<'written' | 'changed' | 'rejected'> {
+  const writes = [...(forecast?.keptVolumes ?? []), ...(forecast?.corrections ?? [])];
   let isChanged = false;
-  try {
-    await forEachBounded(forecast?.keptVolumes ?? [], RECOVERY_LIMITS.pageKeys, async ({ key, value, revision }) => {
-      const request = { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value } } as const;
-      if ((await commit(kv, [{ request }], { when: [unchangedSince(key, revision)] })) === undefined) isChanged = true;
-    });
-  } catch (error) {
-    if (error instanceof StoreError && error.code === 'NO_SPACE') return 'rejected';
-    throw error;
-  }
-  return isChanged ? 'changed' : 'kept';
+  let isRejected = false;
+  await forEachBounded(writes, RECOVERY_LIMITS.pageKeys, async ({ key, value, revision }) => {
+    const requestPut = value && { ...EMPTY_PUT_REQUEST, key, value };
+    const write = requestPut ? { request: { case: 'requestPut', requestPut } as const } : deletionOf(key);
+    try {
+      if ((await commit(kv, [write], { when: [unchangedSince(key, revision)] })) === undefined) isChanged = true;
+    } catch (error) {
+      if (!(error instanceof StoreError && error.code === 'NO_SPACE')) throw error;
+      isRejected = true;
+    }
+  });
+  if (isChanged) return 'changed';
+  return isRejected ? 'rejected' : 'written';
 }
 
 /** Deletes join tokens, so that no master's configuration registers them again. Errors: StoreError. */

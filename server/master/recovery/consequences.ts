@@ -1,8 +1,9 @@
 /** Connects the forecast of `apiserver/past/restore` to the point and to the histories that have continued after it. */
 
+import type { Allowed } from '../../../apiserver/past/restore/corrector.ts';
 import { forecastRestore, type LaterHistory, type RestoreForecast } from '../../../apiserver/past/restore/forecast.ts';
 import type { LaterState } from '../../../apiserver/past/restore/later-state.ts';
-import type { KeyRange } from '../../../apiserver/past/span.ts';
+import type { StoredState } from '../../../apiserver/past/restore/stored-point.ts';
 import { valueBuffer } from '../../../apiserver/store/object-store.ts';
 import type { Archive } from '../../../backup/archive.ts';
 import { readNewestValues } from '../../../backup/read/newest-values.ts';
@@ -12,6 +13,8 @@ import type { KeyValue } from '../../../proto/gen/etcd.ts';
 import type { Host } from '../../host/host.ts';
 import { using, withTimeout } from '../../host/wait.ts';
 import { kmsOn, storePrefixOf, transformersOf } from '../settings/stored-secrets.ts';
+import { GENERATION } from '../state/generation/records.ts';
+import { releaseIn } from '../state/settings/release.ts';
 import type { History } from './evidence.ts';
 import { droppedObjects, type GenerationPlan, lostHistories, storedGeneration } from './plan.ts';
 import { readerOf, type StoreView } from './point.ts';
@@ -28,27 +31,46 @@ export interface Sources {
   originOf(history: History): Origin | undefined;
 }
 
-/** Returns what the plan does to volumes, work, operators, nodes and access. It never fails. */
-export async function findConsequences(plan: GenerationPlan, sources: Sources): Promise<RestoreForecast> {
-  const { host, store } = sources;
-  async function* read(range: KeyRange) {
-    for await (const row of store.range(range)) yield valueIn(row);
-  }
+/** Returns what the plan does to volumes, work, operators, nodes and access. After a failure, it asks for a pause. */
+export async function findConsequences(
+  plan: GenerationPlan,
+  sources: Sources,
+  allowed: Allowed,
+): Promise<RestoreForecast> {
   try {
     const histories = laterHistories(plan).map((history) => ({
       ...readerFor(history, plan.point.revision, sources),
       branchRevision: plan.source.kind === 'resume' ? storedGeneration(history.values).pointRevision : undefined,
+      forkRevision: forkOf(history, plan),
     }));
-    const transformerOf = transformersOf(plan.settings, kmsOn(host));
-    return await forecastRestore(
-      { prefix: storePrefixOf(plan.settings), transformerOf, read, clock: host.clock },
-      { histories, gap: findGap(plan), dropped: droppedObjects(plan) },
-    );
+    return await forecastRestore(storedStateOf(sources.store, { ...sources, settings: plan.settings }), {
+      ...allowed,
+      histories,
+      gap: findGap(plan),
+      isUnread: plan.evidence.unchecked.length > 0,
+      release: releaseIn(plan.settings.values),
+      dropped: droppedObjects(plan),
+    });
   } catch (error) {
-    const unknown = [`no forecast could be made, and no volume is protected: ${messageOf(error)}`];
-    return { effects: [], kinds: [], unknown, keptVolumes: [], needsPause: false };
+    const unknown = [
+      `no forecast could be made, so no volume is protected, and finished work and deleted tokens may return: ${messageOf(error)}`,
+    ];
+    return { effects: [], kinds: [], unknown, keptVolumes: [], corrections: [], needsPause: true };
   }
 }
+
+/** Returns the objects in a store as the forecast reads them. Errors: UsageError. */
+export const storedStateOf = (
+  store: StoreView,
+  { host, settings }: Pick<Sources, 'host'> & Pick<GenerationPlan, 'settings'>,
+): StoredState => ({
+  prefix: storePrefixOf(settings),
+  transformerOf: transformersOf(settings, kmsOn(host)),
+  clock: host.clock,
+  async *read(range) {
+    for await (const row of store.range(range)) yield valueIn(row);
+  },
+});
 
 const valueIn = (row: KeyValue) => ({ key: row.key, revision: row.modRevision, value: valueBuffer(row) });
 
@@ -62,6 +84,15 @@ function laterHistories(plan: GenerationPlan): readonly History[] {
   const isUnarchived = ({ fromRevision }: History): boolean =>
     timelines.every(({ head }) => head.revision < fromRevision);
   return [...lost.filter(isUnarchived).slice(0, 1), ...timelines];
+}
+
+/** Returns the last revision that a history may share with the point, unless it is of the point's generation. */
+function forkOf({ values }: History, plan: GenerationPlan): number | undefined {
+  const { id } = storedGeneration(plan.point.records);
+  if (!values.has(GENERATION.key) || storedGeneration(values).id === id) return undefined;
+  // It may descend from the point's generation through the others.
+  const others = lostHistories(plan).map((each) => storedGeneration(each.values));
+  return Math.min(...others.flatMap((each) => (each.id === id ? [] : (each.pointRevision ?? []))));
 }
 
 function findGap({ evidence, source, point }: GenerationPlan): string | undefined {

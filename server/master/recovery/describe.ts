@@ -82,7 +82,8 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
   };
 }
 
-function lossesOf(plan: GenerationPlan): readonly Loss[] {
+/** Returns the writes that each history has after the point. */
+export function lossesOf(plan: GenerationPlan): readonly Loss[] {
   const { point } = plan;
   return lostHistories(plan).map(({ place, head: { revision, timeMs }, fromRevision }) => ({
     place,
@@ -91,6 +92,10 @@ function lossesOf(plan: GenerationPlan): readonly Loss[] {
     writes: revision - Math.max(point.revision, fromRevision),
   }));
 }
+
+/** Returns the words for a loss. */
+export const describeLoss = ({ place, writes, revision, time }: Loss): string =>
+  `at least ${counted(writes, 'write')} in ${place}, up to revision ${revision}${time === undefined ? '' : ` (${time})`}`;
 
 /**
  * Returns a warning if the plan ends a change of the settings that the masters were trying. Any new version of the
@@ -142,10 +147,7 @@ export function describePlan(summary: PlanSummary): readonly string[] {
   const { losses, checked, keys, revocations, deletedTokens, settings } = summary;
   const listed = (names: readonly string[], what: string): readonly string[] =>
     names.length === 0 ? [] : [`${what}: ${names.join(', ')}`];
-  const lost = losses.map(
-    ({ place, writes, revision, time }) =>
-      `at least ${counted(writes, 'write')} in ${place}, up to revision ${revision}${time === undefined ? '' : ` (${time})`}`,
-  );
+  const lost = losses.map(describeLoss);
   lost.push(...summary.unknownLosses.map((reason) => `unknown: ${reason}`));
   const until = summary.checkedUntil === undefined ? '' : ` up to ${summary.checkedUntil}; any later ones are lost`;
   const unseen =

@@ -1,4 +1,4 @@
-/** Collects evidence from the local files, the archives and the former masters. No source can fail a recovery. */
+/** Collects evidence from the local files, the archives and the former masters. A source that fails is reported. */
 
 import { join } from 'node:path';
 import type { Archive, Timeline } from '../../../backup/archive.ts';

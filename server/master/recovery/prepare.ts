@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import type { Archive, Timeline } from '../../../backup/archive.ts';
 import type { Files } from '../../../backup/files.ts';
+import { choicesOf, type PlanChoices } from '../../../config/recovery-flags.ts';
 import { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { archivedCopy } from '../../archiver/drill-keys.ts';
@@ -37,7 +38,7 @@ export interface Planner {
   /** The command line of a restored master, if it is known. */
   readonly given?: Settings | undefined;
   /** Default: as that command line says. */
-  readonly pausesControllers?: boolean | undefined;
+  readonly choices?: PlanChoices | undefined;
   /** Set for a plan that is neither shown nor applied. */
   readonly skipsForecast?: boolean | undefined;
 }
@@ -143,13 +144,19 @@ const settingsIn = ({ settings }: KeyFiles, shared: MasterRecord['shared'] | und
   withoutApplied(settings ?? initialSettings({ ...defaultShared(), ...shared }));
 
 async function plan(inputs: PlanInputs, planner: Planner & Sources): Promise<GenerationPlan> {
-  const { host, scratch, given, pausesControllers = given?.get('pause-controllers') } = planner;
+  const { host, scratch, given, choices = given ? choicesOf(given) : {} } = planner;
   const findFault = (settings: ClusterSettings) => findSettingsFault({ ...inputs.source, settings }, { host, scratch });
   const planned = await planGeneration(inputs, { nowMs: host.clock.wallMs(), random: host.random, findFault });
   const originOf = (history: History) =>
     history.movedTo ? archiveAt(history.movedTo, host) : planner.originOf(history);
-  const forecast = planner.skipsForecast ? undefined : await findConsequences(planned, { ...planner, originOf });
-  return { ...planned, forecast, pausesControllers: pausesControllers === true || forecast?.needsPause === true };
+  const forecast = planner.skipsForecast
+    ? undefined
+    : await findConsequences(planned, { ...planner, originOf }, choices);
+  return {
+    ...planned,
+    forecast,
+    pausesControllers: choices.pausesControllers === true || forecast?.needsPause === true,
+  };
 }
 
 /** Returns why a master would reject the settings at its start, if it would. */

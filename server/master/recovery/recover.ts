@@ -1,4 +1,7 @@
+import { requireConsent } from '../../../config/consent.ts';
+import type { PlanChoices } from '../../../config/recovery-flags.ts';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
+import { consentOn } from '../../host/consent.ts';
 import type { Host } from '../../host/host.ts';
 import { hostOf } from '../../host/url.ts';
 import { archiveGeneration, NO_TIMELINE } from '../generation/archived.ts';
@@ -7,25 +10,26 @@ import { hasStore, type MasterMachine, requireRecord, whileStopped, writeRecord 
 import { finishReplacing } from '../state/keys/authorities.ts';
 import { masterLeaves } from '../state/keys/credentials.ts';
 import { ensureLeaves } from '../state/keys/leaves.ts';
-import { assertAlone } from './alone.ts';
+import { findCutOff, findResponding } from './alone.ts';
 import { applyPlan } from './begin.ts';
 import { type Outcome, summarizePlan } from './describe.ts';
 import { useArchive } from './gather.ts';
 import { copyStore, type StoppedMaster, withIsolatedMember } from './isolated-member.ts';
+import { findDroppedWrites } from './losses.ts';
 import type { GenerationPlan } from './plan.ts';
 import { planForDirectory } from './prepare.ts';
 
-interface RecoverOptions {
+/** The options of a recovery and of a resume. */
+export interface RecoverOptions {
   readonly isDryRun: boolean;
-  /** Skips the check that the cluster has stopped writing to its archive. */
-  readonly isForced?: boolean;
-  readonly pausesControllers?: boolean;
+  readonly allowsDataLoss: boolean;
+  readonly choices?: PlanChoices;
 }
 
 /**
  * Turns a stopped master into the only member of its cluster, keeping its data and credentials.
- * Errors: UsageError if it is running or has no data; ExitError if another master responds, or the
- * cluster writes to its archive.
+ * Errors: UsageError if it is running or has no data; ExitError if another master responds, or the operator does not
+ * accept a loss.
  */
 export async function recoverMaster(machine: MasterMachine, options: RecoverOptions): Promise<Outcome> {
   const { isDryRun } = options;
@@ -50,9 +54,11 @@ export async function recoverMaster(machine: MasterMachine, options: RecoverOpti
       const line = `would make ${record.name} the only master; the others could not return with their data`;
       return { summary: summarizePlan(await planOnCopy({ machine, record }, options)), lines: [line] };
     }
-    await assertRecoverable({ machine, record }, options);
+    const isForced = await checkRecovery({ machine, record }, options);
     const action = { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } } as const;
-    const plan = await runAudited(machine, action, () => recover({ machine, record }, options));
+    const plan = await runAudited(machine, action, () =>
+      recover({ machine, record }, { ...options.choices, isForced }),
+    );
     // The master announces its generation again when it runs.
     await announce(plan, machine).catch(() => undefined);
     const line = `${record.name} is now the only master. Start it as usual, then join the others with empty directories.`;
@@ -60,13 +66,47 @@ export async function recoverMaster(machine: MasterMachine, options: RecoverOpti
   });
 }
 
-const assertRecoverable = (master: StoppedMaster, { isForced }: RecoverOptions): Promise<void> =>
-  assertAlone(master, { isForced, cluster: () => withIsolatedMember(master, (member) => member.cluster()) });
+/** Asks for consent to the losses, and reports whether the cluster was seen running. Errors: ExitError. */
+async function checkRecovery(
+  master: StoppedMaster,
+  { allowsDataLoss, scratch = master.machine.root }: { readonly allowsDataLoss: boolean; readonly scratch?: string },
+): Promise<boolean> {
+  const { machine, record } = master;
+  const responding = await findResponding(master);
+  if (responding !== undefined)
+    throw createFailure(
+      `${responding}. If a majority is left, start this master and use keelson cluster remove; otherwise stop all masters first. Nothing was done`,
+    );
+  let isRunning = false;
+  const findRivals = async (cluster: string): Promise<readonly string[]> =>
+    (await findCutOff(master, cluster)).match({
+      yes: (finding) => {
+        isRunning = true;
+        return [
+          `${finding}, and would become a second cluster. Repair the network or the clock, and start this master`,
+        ];
+      },
+      no: () => [],
+      unknown: (reason) => [
+        `cannot check that the other masters have stopped: ${reason}. If they are only cut off, ${record.name} becomes a second cluster`,
+      ],
+    });
+  // A store that cannot be opened is an error, not a loss.
+  await withIsolatedMember(master, (member) =>
+    requireConsent(consentOn(machine, 'allow-data-loss', allowsDataLoss), async () => {
+      const rivals = record.others.length === 0 ? [] : await findRivals(await member.cluster());
+      const options = { host: machine, pki: machine.pki, scratch, record, skipsForecast: true };
+      const plan = await planForDirectory(await member.view(), { ...options, kind: 'recovery' });
+      return [...rivals, ...findDroppedWrites(plan)];
+    }),
+  );
+  return isRunning;
+}
 
 const planOnCopy = ({ machine, record }: StoppedMaster, options: RecoverOptions): Promise<GenerationPlan> =>
   machine.withScratch(async (scratch) => {
     const copy = { machine: await copyStore(machine, scratch), record };
-    await assertRecoverable(copy, options);
+    await checkRecovery(copy, { allowsDataLoss: true, scratch });
     return withIsolatedMember({ ...copy, forceNewCluster: true }, async (member) =>
       planForDirectory(await member.view(), {
         host: machine,
@@ -74,22 +114,22 @@ const planOnCopy = ({ machine, record }: StoppedMaster, options: RecoverOptions)
         pki: machine.pki,
         record,
         scratch,
-        pausesControllers: options.pausesControllers,
+        choices: options.choices,
       }),
     );
   });
 
 async function recover(
   master: StoppedMaster,
-  { pausesControllers, isForced }: RecoverOptions,
+  choices: PlanChoices & { readonly isForced: boolean },
 ): Promise<GenerationPlan> {
   const { machine } = master;
   const { lineage: before, others, name, peerUrl } = master.record;
   // After an interruption, the next start finishes the recovery.
-  const pending = { formerUrls: [...(before?.pending?.formerUrls ?? []), ...others], pausesControllers, isForced };
+  const pending = { formerUrls: [...(before?.pending?.formerUrls ?? []), ...others], ...choices };
   const record = await writeRecord(machine, { ...master.record, lineage: { ...before, pending } }, master.record);
   return withIsolatedMember({ machine, record, forceNewCluster: true }, async (member) => {
-    const options = { host: machine, pki: machine.pki, scratch: machine.root, record, pausesControllers };
+    const options = { host: machine, pki: machine.pki, scratch: machine.root, record, choices };
     const plan = await planForDirectory(await member.view(), { ...options, kind: 'recovery' });
     const lineage = await applyPlan(plan, { machine, record, member });
     await writeRecord(machine, { ...record, lineage, others: [], peers: `${name}=${peerUrl}` }, record);

@@ -1,27 +1,36 @@
 import { dirname, join } from 'node:path';
 import { assert } from '../../../base/assert.ts';
+import { requireConsent } from '../../../config/consent.ts';
 import { readBytes } from '../../../config/files.ts';
 import type { RestoreSettings } from '../../../config/snapshot-options.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { Disk } from '../../../io/interfaces.ts';
 import { isIgnoredName } from '../../../member/start/directory-names.ts';
-import { removeDirectory } from '../../../member/start/own-files.ts';
+import { listIfFolder, removeDirectory } from '../../../member/start/own-files.ts';
 import { certificatesIn } from '../../../pki/root-ca.ts';
 import type { Backend } from '../../../storage/backend/backend.ts';
 import { type BackendValues, indexValues } from '../../archive/current-values.ts';
 import { restoreSnapshot } from '../../archive/snapshot-restore.ts';
+import { consentOn } from '../../host/consent.ts';
 import type { Host } from '../../host/host.ts';
 import { writeText } from '../state/checked-files.ts';
 import { type MasterMachine, machineAt, pathsOf, restoringFileOf } from '../state/directory.ts';
-import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from '../state/keys/authorities.ts';
+import { finishReplacing, hasAuthorities, KEY_FILES, readKeys, type StoredKeys } from '../state/keys/authorities.ts';
 import { evidenceIn, findForeignKeys, newestMs } from '../state/keys/fingerprints.ts';
 import { readCopy } from '../state/settings/copy.ts';
 import { type PlanSummary, summarizePlan } from './describe.ts';
+import { setKeysAside } from './former-keys.ts';
+import { findRestoreRisks, findSnapshotRisks } from './losses.ts';
 import { findObstacle } from './obstacle.ts';
 import { readRecords } from './point.ts';
 import { type Planner, planForDirectory } from './prepare.ts';
 
-type MasterRestore = RestoreSettings & { readonly pki: string };
+interface MasterRestore extends RestoreSettings {
+  readonly pki: string;
+  readonly allowsDataLoss?: boolean;
+  /** Skips the watch of the archive, which takes seconds. */
+  readonly isDryRun?: boolean;
+}
 
 /**
  * Creates the directory of a first master from a snapshot and a copy of any master's pki/, and returns the plan
@@ -48,7 +57,9 @@ export async function restoreMasterSnapshot(file: string, settings: MasterRestor
 
 /** Returns the plan of that restore, which it tries in a temporary directory. Errors: as above. */
 export const planSnapshotRestore = (file: string, settings: MasterRestore, host: Host): Promise<PlanSummary> =>
-  host.withScratch((dataDir) => restoreMasterSnapshot(file, { ...settings, dataDir }, host));
+  host.withScratch((dataDir) =>
+    restoreMasterSnapshot(file, { ...settings, dataDir, allowsDataLoss: true, isDryRun: true }, host),
+  );
 
 /** The operator's copy of pki/. */
 interface Saved {
@@ -89,12 +100,10 @@ async function fill(
   { file, settings, saved }: { readonly file: string; readonly settings: MasterRestore; readonly saved: Saved },
 ): Promise<PlanSummary> {
   const { disk } = machine;
-  const discard = async (): Promise<void> => {
-    await removeDirectory(disk, machine.store);
-    await disk.removeTree(machine.pki);
-  };
+  const names = [...saved.files.keys()];
   await writeText(restoringFileOf(machine), '', disk);
-  await discard();
+  await removeDirectory(disk, machine.store);
+  let isPlacing = false;
   // A new cluster ID keeps out the masters of an earlier restore, which have the same keys.
   const initialClusterToken = machine.random.hex(16);
   let outcome: PlanSummary | { readonly error: unknown } | undefined;
@@ -107,6 +116,8 @@ async function fill(
       { ...settings, dataDir: machine.store, initialClusterToken, inspect },
       await machine.openStorage(),
     );
+    await setKeysAside(machine, names);
+    isPlacing = true;
     for (const [name, content] of saved.files) {
       await disk.makeDirectory(dirname(join(machine.pki, name)));
       await disk.writeFileAtomically(join(machine.pki, name), content);
@@ -114,7 +125,8 @@ async function fill(
     await finishReplacing(machine);
   } catch (error) {
     outcome = { error };
-    await discard();
+    await removeDirectory(disk, machine.store);
+    if (isPlacing) await removeCopied(machine, names);
   }
   await disk.syncDirectory(machine.root);
   await disk.remove(restoringFileOf(machine));
@@ -122,6 +134,12 @@ async function fill(
   assert(outcome !== undefined, 'a restore inspects its rows');
   if ('error' in outcome) throw outcome.error;
   return outcome;
+}
+
+/** Deletes the files that a failed restore has written to `pki/`, and that folder if it has no others. */
+async function removeCopied({ disk, pki }: MasterMachine, names: readonly string[]): Promise<void> {
+  for (const name of new Set([...names, ...KEY_FILES])) await disk.removeTree(join(pki, name));
+  if ((await listIfFolder(disk, pki))?.length === 0) await disk.removeTree(pki);
 }
 
 /**
@@ -136,6 +154,9 @@ function planFor(
   return host.withScratch(async (scratch) => {
     const plan = await planForDirectory(values, { host, kind: 'restore', pki: settings.pki, scratch });
     await assertKeysFit(values, { ...saved, keys: { ...saved.keys, ...plan.keys } }, settings);
+    await requireConsent(consentOn(host, 'allow-data-loss', settings.allowsDataLoss), () =>
+      settings.isDryRun ? findRestoreRisks(plan) : findSnapshotRisks(plan, host),
+    );
     const obstacle = await findObstacle(plan, values, { host, scratch, pki: pathsOf(settings.dataDir).pki });
     const warnings = [
       ...plan.warnings,

@@ -1,7 +1,9 @@
 import { StoreError } from '../../../base/store-error.ts';
 import { storePrefix } from '../../../config/apiserver/options.ts';
+import { requireConsent } from '../../../config/consent.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { unmarkRemoved } from '../../../member/start/removed.ts';
+import { markRemoved, unmarkRemoved } from '../../../member/start/removed.ts';
+import { consentOn } from '../../host/consent.ts';
 import { CALL } from '../../host/limits.ts';
 import { storeRetries, waitFor } from '../../host/wait.ts';
 import { explainErrors } from '../../process/explain.ts';
@@ -18,27 +20,25 @@ import { commitPlan, type WritableStore } from './commit.ts';
 import { describePlan, type Outcome, summarizePlan } from './describe.ts';
 import { copyStore, withIsolatedMember } from './isolated-member.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
+import { findDroppedWrites } from './losses.ts';
 import { pauseWrites } from './pause.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';
 import { readerOf, readRecords, viewOf } from './point.ts';
-import { planForDirectory } from './prepare.ts';
+import { type Planner, planForDirectory } from './prepare.ts';
+import type { RecoverOptions } from './recover.ts';
 import { areAheadOf } from './trust.ts';
-
-interface ResumeOptions {
-  readonly isDryRun: boolean;
-  readonly pausesControllers?: boolean | undefined;
-}
 
 /**
  * Makes a stopped master succeed the generations that have replaced it. The store needs a quorum, so `completeResume`
  * does the rest. Errors: UsageError; ExitError.
  */
-export function resumeMaster(machine: MasterMachine, { isDryRun, pausesControllers }: ResumeOptions): Promise<Outcome> {
+export function resumeMaster(machine: MasterMachine, options: RecoverOptions): Promise<Outcome> {
+  const { isDryRun, allowsDataLoss, choices } = options;
   return whileStopped(machine, async (record) => {
     if (!hasStore(machine))
       throw new UsageError(`--data-dir: ${machine.store} is missing, so there is nothing to resume`);
     const { plan, wasMarked } = await machine.withScratch(async (scratch) =>
-      planResume(isDryRun ? await copyStore(machine, scratch) : machine, { record, scratch, pausesControllers }),
+      planResume(isDryRun ? await copyStore(machine, scratch) : machine, { record, scratch, choices }),
     );
     const replaced = [...new Set(plan.successors.map(describeGeneration))].join(' and ');
     // A master that has followed its resumed peers may still lack their keys.
@@ -50,15 +50,23 @@ export function resumeMaster(machine: MasterMachine, { isDryRun, pausesControlle
     const summary = summarizePlan(plan);
     const what = replaced || 'the later generation';
     if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };
+    const findLosses = (): readonly string[] =>
+      replaced === '' ? [] : [`the writes of ${replaced} are not carried over`, ...findDroppedWrites(plan)];
+    await requireConsent(consentOn(machine, 'allow-data-loss', allowsDataLoss), findLosses).catch(
+      async (error: unknown) => {
+        if (wasMarked) await markRemoved(machine.disk, machine.store);
+        throw error;
+      },
+    );
     await runAudited(machine, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
       const { firstRevision: revision, ...generation } = plan.generation;
       await placeTrust(plan, machine);
-      const resumed = isOnEtcd(record.adoption) ? undefined : { revision, pausesControllers };
+      const resumed = isOnEtcd(record.adoption) ? undefined : { revision, ...choices };
       await writeRecord(machine, { ...record, lineage: { generation, resumed } }, record);
     });
     const lines = [
       `${record.name} serves again when you start it. It now replaces ${what}.`,
-      'Stop the masters of that generation first: their writes are not carried over, and balancers stay with them while they run.',
+      'Stop the masters of that generation first: balancers stay with them while they run.',
     ];
     return { summary, lines };
   });
@@ -80,7 +88,7 @@ function describeRefusal(name: string, { evidence }: GenerationPlan): string {
 
 async function planResume(
   machine: MasterMachine,
-  options: Pick<ResumeOptions, 'pausesControllers'> & { readonly record: MasterRecord; readonly scratch: string },
+  options: Pick<Planner, 'choices'> & { readonly record: MasterRecord; readonly scratch: string },
 ): Promise<{ readonly plan: GenerationPlan; readonly wasMarked: boolean }> {
   // The survivor of a recovery reports the old members as removed. Their own logs still decide.
   const wasMarked = await unmarkRemoved(machine.disk, machine.store);
@@ -95,7 +103,6 @@ export async function completeResume(master: Master, store: WritableStore): Prom
   const { machine, record, logger } = master;
   const { resumed, generation: own = FIRST } = record.lineage ?? {};
   if (resumed === undefined) return;
-  const { pausesControllers } = resumed;
   // A repeated command may have found keys that the first one missed.
   const isDone = (records: Records): boolean =>
     hasBegun(storedGeneration(records), own) && !areAheadOf(records, readAuthorities(machine));
@@ -104,7 +111,7 @@ export async function completeResume(master: Master, store: WritableStore): Prom
     if (isDone(await readRecords(readerOf(store.kv)))) return;
     const view = { ...(await viewOf(store.kv)), belongsTo: ({ id }: { id: string }) => id === own.parentTimeline };
     const options = { host: machine, pki: machine.pki, scratch: machine.root, record, isConnected: true };
-    const plan = await planForDirectory(view, { ...options, kind: 'resume', pausesControllers });
+    const plan = await planForDirectory(view, { ...options, kind: 'resume', choices: resumed });
     if (isDone(plan.point.records)) return;
     await placeTrust(plan, machine);
     if (!(await commitPlan(store, plan))) throw new StoreError('UNKNOWN', 'the store keeps changing');
@@ -113,7 +120,7 @@ export async function completeResume(master: Master, store: WritableStore): Prom
   const attempt = async (): Promise<void> => {
     await begin();
     // A peer without the flag may have begun the generation.
-    if (pausesControllers) await commit(store.kv, pauseWrites(storePrefix(master.settings.get('etcd-prefix'))));
+    if (resumed.pausesControllers) await commit(store.kv, pauseWrites(storePrefix(master.settings.get('etcd-prefix'))));
   };
   logger.info(
     {},

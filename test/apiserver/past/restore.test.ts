@@ -42,10 +42,10 @@ function historyOf(point: readonly Row[], later: readonly Row[], isComplete: boo
       if (!later.some((each) => each.value.equals(value))) state.add({ key, revision: 2, value: undefined });
     return { isComplete };
   };
-  return { histories: [{ place: 'timeline 1', read }], gap: undefined, dropped: [] };
+  return { histories: [{ place: 'timeline 1', read }], gap: undefined, dropped: [], release: '1.36' };
 }
 
-const ALONE: Afterwards = { histories: [], gap: 'no archive', dropped: [] };
+const ALONE: Afterwards = { histories: [], gap: 'no archive', dropped: [], release: '1.36' };
 const GOING = { deletionTimestamp: '2026-01-01T00:00:00Z' };
 const ownedBy = (kind: string, apiVersion = 'v1') => ({
   ownerReferences: [{ apiVersion, kind, name: 'a', uid: kind, controller: true }],
@@ -80,6 +80,7 @@ const DONE = { status: { conditions: [{ type: 'Complete', status: 'True' }] } };
 const ONCE = { restartPolicy: 'Never' };
 const ran = (day: number): Row => row('CronJob', { status: { lastScheduleTime: `2026-01-0${day}T00:00:00Z` } });
 
+const BUILT_IN = { labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } };
 const HELD = { ...GOING, finalizers: ['a.io/b'] };
 
 function crd(kind: string): Row {
@@ -124,13 +125,13 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a volume that was bound', [volume({ claimRef: undefined })], [volume(), claim()], 'volume-kept volume-changed'],
   ['a volume that was resized', [volume(), claim()], [volume({ capacity: { storage: '2Gi' } }), claim()], 'volume-changed'],
   ['an attachment', [], [row('VolumeAttachment', { spec: { nodeName: 'a' } })], 'attachment-changed node-ahead'],
-  ['a Job that finished', [row('Job')], [row('Job', DONE)], 'work-repeats'],
-  ['a Job that expired', [row('Job')], [], 'work-repeats'],
+  ['a Job that finished', [row('Job')], [row('Job', DONE)], 'work-finished'],
+  ['a Job that expired', [row('Job')], [], 'work-withheld'],
   ['a finished Job that expired', [row('Job', DONE)], [], ''],
   ['a Job that was suspended', [row('Job')], [row('Job', { spec: { suspend: true } })], 'work-returns'],
   ['a Job in a snapshot', [row('Job')], 'unknown', 'work-unfinished'],
-  ['a CronJob that ran', [ran(1)], [ran(2)], 'work-repeats'],
-  ['a Pod that finished', [pod(ONCE)], [pod(ONCE, 'Succeeded')], 'work-repeats'],
+  ['a CronJob that ran', [ran(1)], [ran(2)], 'work-finished'],
+  ['a Pod that finished', [pod(ONCE)], [pod(ONCE, 'Succeeded')], 'work-finished'],
   ['a new Pod', [], [pod({})], 'work-forgotten'],
   ['a new replica', [], [pod({ nodeName: 'a' }, 'Running', ownedBy('ReplicaSet'))], 'pod-replaced node-ahead'],
   ['a stopped Deployment', [row('Deployment')], [row('Deployment', { spec: { replicas: 0 } })], 'work-returns'],
@@ -141,7 +142,13 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a deleted binding', [row('ClusterRoleBinding')], [], 'access-returns'],
   ['a removed subject', [row('RoleBinding', { subjects: [{ kind: 'User', name: 'eve' }] })], [row('RoleBinding')], 'access-changed'],
   ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'access-returns'],
-  ['a deleted token', [row('Secret', { type: 'bootstrap.kubernetes.io/token' })], [], 'access-returns'],
+  ['a deleted token', [row('Secret', { type: 'bootstrap.kubernetes.io/token' })], [], 'token-withheld'],
+  ['a built-in role of a later release', [], [row('ClusterRole', {}, BUILT_IN)], ''],
+  ['a built-in role that got a rule', [row('ClusterRole', {}, BUILT_IN)], [row('ClusterRole', { rules: [{ verbs: ['get'] }] }, BUILT_IN)], ''],
+  ['a built-in binding that lost a subject', [row('ClusterRoleBinding', { subjects: [{ kind: 'User', name: 'eve' }] }, BUILT_IN)], [row('ClusterRoleBinding', {}, BUILT_IN)], 'access-changed'],
+  ["a tenant's role with the label of a built-in one", [row('Role', {}, BUILT_IN)], [], 'access-returns'],
+  ['a default account', [], [row('ServiceAccount', {}, { name: 'default' })], ''],
+  ['a kubelet of a later release', [row('Node')], [row('Node', { status: { nodeInfo: { kubeletVersion: 'v1.37.0' } } })], 'kubelet-newer node-ahead'],
   ['a changed password', [row('Secret', { data: { a: 'YQ==' } })], [row('Secret')], 'access-changed'],
   ['a deleted policy', [row('NetworkPolicy')], [], 'policy-returns'],
   ['a deleted webhook', [row('MutatingWebhookConfiguration')], [], 'policy-returns'],
@@ -168,13 +175,78 @@ for (const [name, point, later, expected] of CASES)
       const { effects, unknown, keptVolumes } = await forecastRestore(stateOf(point), afterwards);
       assert.deepEqual(unknown, later === 'unknown' ? ['no archive'] : []);
       assert.equal(effects.map(({ id }) => id).join(' '), expected);
-      const kept = keptVolumes.map(({ value }) => JSON.parse(value.toString()));
+      const kept = keptVolumes.map(({ value }) => JSON.parse(String(value)));
       assert.deepEqual(
         kept.map(({ spec, metadata }) => [spec.persistentVolumeReclaimPolicy, KEPT_LABEL in metadata.labels]),
         expected.includes('volume-kept') ? [['Retain', true]] : [],
       );
     }
   });
+
+const TRACKED = { ...ownedBy('Job', 'batch/v1'), finalizers: ['batch.kubernetes.io/job-tracking'] };
+const token = (value: string, meta: object = {}): Row =>
+  row('Secret', { type: 'kubernetes.io/service-account-token', data: { token: btoa(value) } }, meta);
+
+// biome-ignore format: one row a line
+const CORRECTIONS: readonly [name: string, point: Row, later: readonly Row[], written: RegExp][] = [
+  ['a Job that finished', row('Job'), [row('Job', DONE)], /"type":"Complete"/],
+  ['a Job that is partly done', row('Job'), [row('Job', { status: { completedIndexes: '0', succeeded: 1 } })], /"completedIndexes":"0"/],
+  ['a Job that still runs', row('Job'), [row('Job', { status: { active: 1 } })], /^$/],
+  ['a Job that is gone', row('Job'), [], /"suspend":true/],
+  ['a Job whose name was used again', row('Job'), [row('Job', DONE, { uid: 'new' })], /"suspend":true/],
+  ["a CronJob's Job that is gone", row('Job', {}, ownedBy('CronJob', 'batch/v1')), [], /^deleted$/],
+  ['a CronJob that ran', ran(1), [ran(2)], /"lastScheduleTime":"2026-01-02/],
+  ['a Pod that finished', pod(ONCE), [pod(ONCE, 'Succeeded')], /"phase":"Succeeded"/],
+  ['a Pod that is gone', pod(ONCE), [], /"phase":"Failed"/],
+  ['a Pod that always restarts', pod({ restartPolicy: 'Always' }), [], /^$/],
+  ["a Job's Pod that is gone", pod(ONCE, 'Running', TRACKED), [], /^deleted$/],
+  ["a Job's Pod that was counted", pod(ONCE, 'Succeeded', TRACKED), [pod(ONCE, 'Succeeded')], /^(?!.*job-tracking).*Succeeded/],
+  ['a deleted token', token('a'), [], /^deleted$/],
+  ['a terminating token', token('a'), [token('a', HELD)], /^deleted$/],
+  ['a replaced token', token('a'), [token('b', { uid: 'new' })], /"token":"Yg=="/],
+  ['a deleted password', row('Secret'), [], /^$/],
+];
+
+for (const [name, old, later, written] of CORRECTIONS)
+  test(`a restore corrects ${name} as far as needed, unless the operator declines`, async () => {
+    const writtenWith = async (afterwards: Afterwards): Promise<string> => {
+      const { corrections, needsPause } = await forecastRestore(stateOf([old]), afterwards);
+      assert.equal(needsPause, false);
+      return corrections.map(({ value = 'deleted' }) => value.toString()).join();
+    };
+    for (const isComplete of [true, false])
+      assert.match(await writtenWith(historyOf([old], later, isComplete)), written);
+    const [own, other] = old.key.includes('/secrets/') ? [false, true] : [true, false];
+    const afterwards = historyOf([old], later, true);
+    assert.equal(await writtenWith({ ...afterwards, allowsRerun: own, allowsDeletedTokens: other }), '');
+    assert.match(await writtenWith({ ...afterwards, allowsRerun: other, allowsDeletedTokens: own }), written);
+  });
+
+test('a copy that never had a token has not deleted it', async () => {
+  const read = async () => ({ isComplete: true });
+  for (const [forkRevision, count] of [
+    [3, 0],
+    [4, 1],
+  ] as const) {
+    const histories = [{ place: 'timeline 2', read, forkRevision }];
+    assert.equal((await forecastRestore(stateOf([token('a')], 4), { ...ALONE, histories })).corrections.length, count);
+  }
+});
+
+test('the controllers pause if work may have finished in a history that cannot be read', async () => {
+  const damaged = { place: 'timeline 1', read: async () => ({ isComplete: false, fault: 'damaged' }) };
+  const unknownField = row('Job', { spec: { ofLaterRelease: true } });
+  const rows: readonly [point: readonly Row[], Afterwards, needsPause: boolean][] = [
+    [[row('Job')], ALONE, false],
+    [[row('Job')], { ...ALONE, isUnread: true }, true],
+    [[row('Job')], { ...ALONE, isUnread: true, allowsRerun: true }, false],
+    [[row('Job', DONE)], { ...ALONE, isUnread: true }, false],
+    [[], { ...ALONE, gap: undefined, histories: [damaged] }, true],
+    [[unknownField], historyOf([unknownField], [], true), true],
+  ];
+  for (const [i, [point, afterwards, expected]] of rows.entries())
+    assert.equal((await forecastRestore(stateOf(point), afterwards)).needsPause, expected, `row ${i}`);
+});
 
 test('the counts of each kind are those of the two states, and every custom resource is named', async () => {
   const kinds = ['ConfigMap', 'Service', 'Secret', 'Queue', 'Topic'] as const;
@@ -294,7 +366,10 @@ test('a forecast that cannot be made says so, and still protects the volumes', a
   ];
   for (const [stored, afterwards, effect, expected] of rows) {
     const { effects, unknown, needsPause } = await forecastRestore(stored, afterwards);
-    assert.deepEqual([effects.map(({ id }) => id), needsPause], [[effect], effect === 'volume-at-risk']);
+    assert.deepEqual(
+      [effects.map(({ id }) => id), needsPause],
+      [[effect], effect === 'volume-at-risk' || afterwards === broken],
+    );
     assert.match(unknown.join(), expected);
   }
 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasNewRequest } from '../../../server/declared/rollout.ts';
 import { parse, parseAllDocuments } from 'yaml';
 import { VERSION } from '../../../base/version.ts';
 import { parseGoFlags } from '../../../config/member/go-flags.ts';
 import { loadMemberSettings } from '../../../config/member/sources.ts';
 import { MEMBER_SETTINGS } from '../../../config/table/member.ts';
+import { hasNewRequest } from '../../../server/declared/rollout.ts';
 import { clientAt } from '../../kit/cluster.ts';
 import { output, type RunResult, run } from '../../kit/process.ts';
 
@@ -124,7 +124,10 @@ test('the Jobs before an upgrade and a rollback check it exactly if the rolling 
         .map((arg: string) => `${metadata.annotations['helm.sh/hook']} ${arg}`),
     );
     const id: string = find('ConfigMap')[0].data.template;
-    assert.deepEqual(flags.sort(), id === '' ? [] : ['pre-rollback', 'pre-upgrade'].map((hook) => `${hook} --new-template=${id}`));
+    assert.deepEqual(
+      flags.sort(),
+      id === '' ? [] : ['pre-rollback', 'pre-upgrade'].map((hook) => `${hook} --new-template=${id}`),
+    );
     return id;
   };
   const backup = 'backup: {url: "s3://a"}';
@@ -135,7 +138,9 @@ test('the Jobs before an upgrade and a rollback check it exactly if the rolling 
 });
 
 test('a restore or recovery weakens that check only in the upgrade that requests it', async () => {
-  const [none, first, second] = await Promise.all(['{}', 'recoverAt: 7', 'recoverAt: 8'].map((values) => render(values)));
+  const [none, first, second] = await Promise.all(
+    ['{}', 'recoverAt: 7', 'recoverAt: 8'].map((values) => render(values)),
+  );
   const isWeakened = (from: typeof none, to: typeof none): boolean => {
     const args: readonly string[] = to?.('Job').flatMap(({ spec }) => spec.template.spec.containers[0].args) ?? [];
     const requests = args.find((arg) => arg.startsWith('--new-requests='))?.replace('--new-requests=', '');

@@ -122,7 +122,7 @@ test('the cluster works without one master', async (t) => {
 
 test('the way back keeps everything', async (t) => {
   const file = join(folder.path, 'back.db');
-  await output(m2.shell(`keelson adopt --export ${file}`));
+  await output(m2.shell(`keelson adopt --export ${file} --allow-data-loss`));
   await assertRejected(m1, 'adopt --revert /etc/hosts', /is not the file of the last/);
   await Promise.all(masters.map((master) => output(master.shell(`keelson adopt --revert ${file}`))));
   assert.deepEqual(await Promise.all(servers.map(({ exited }) => exited)), [3, 3, 3]);

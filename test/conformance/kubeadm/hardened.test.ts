@@ -170,7 +170,7 @@ test('a master joins after the switch, and an export stops it until it is undone
   await assertRejected(master, join, /--join is possible only after keelson adopt --finish/);
   await shell('keelson adopt --finish');
   await startKeelson(master, join);
-  await shell('keelson adopt --export back.db');
+  await shell('keelson adopt --export back.db --allow-data-loss');
   assert.match((await master.shell('kubectl --server https://192.0.2.1:7443 get --raw /livez')).stderr, /refused/);
   await assertRejected(master, 'adopt --revert back.db', /etcd does not have the data/);
   await shell('keelson adopt --finish');
@@ -185,7 +185,7 @@ test('the way back rolls nothing out', async () => {
   await shell('kubectl create secret generic later --from-literal=password=hunter3');
   const workloads = (await list()).split(' ');
   assert.equal(workloads.length, 12, 'each workload has one Pod and one revision');
-  await shell('keelson adopt --export last.db');
+  await shell('keelson adopt --export last.db --allow-data-loss');
   await shell('mv /etc/kubernetes/manifests/external.yaml .');
   await eventually('the end of etcd', () => shell('! curl -s -m 5 --noproxy "*" http://127.0.0.1:2381/health'), WAIT);
   const peer = `https://${master.address}:2380`;

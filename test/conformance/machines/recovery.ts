@@ -40,7 +40,7 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
       await reader.follow(ROTATION, { only: /--ca$/ });
       assert.match(
-        (await m1.attempt('script -qec "sudo keelson certs rotate --ca --finish" /dev/null')).stdout,
+        (await m1.attempt('sudo keelson certs rotate --ca --finish')).stderr,
         /locked out: m1, m2, m3, n1\./,
       );
       for (const { name } of machines.all) await reader.follow(ROTATION, { only: /setup/, names: { n1: name } });

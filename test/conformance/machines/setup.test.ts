@@ -83,8 +83,8 @@ test('an update gives the nodes new credentials, and needs a token only after a 
   await n1.type('sudo tar -cf old.tar /etc/kubernetes /var/lib/kubelet/pki');
   await m1.type('sudo keelson certs rotate --ca');
   await Promise.all(machines.all.map((machine) => machine.type(update)));
-  // With a terminal, it fails if a node has no new certificate.
-  await m1.type('script -qec "sudo keelson certs rotate --ca --finish" /dev/null');
+  // It fails if a node has no new certificate.
+  await m1.type('sudo keelson certs rotate --ca --finish');
   await n1.type('sudo tar -C / -xf old.tar');
   assert.match((await n1.attempt(update)).stderr, /add --token-file/);
   const [, token] = (await joinCommand()).split(' ');

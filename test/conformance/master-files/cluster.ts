@@ -50,7 +50,7 @@ export async function liveThroughChanges(first: Machine, second: Machine): Promi
   // A sole master restarts half as many API servers.
   await keelson('config', 'set', `audit-policy-file=${policy}`, 'audit-log-path=-');
   await keelson('certs', 'rotate', '--ca');
-  await keelson('certs', 'rotate', '--ca', '--finish');
+  await keelson('certs', 'rotate', '--ca', '--finish', '--allow-lockout');
   const token = /--token (\S+)/.exec(await keelson('token', 'create'))?.[1];
   await second.start(['server', `--join=${first.url}`, `--token=${token}`]);
   return oldest;

@@ -1,6 +1,7 @@
 import type { TimelineWriter } from '../../../../backup/archive.ts';
 import { assert } from '../../../../base/assert.ts';
 import type { Random } from '../../../../base/random.ts';
+import type { PlanChoices } from '../../../../config/recovery-flags.ts';
 import { GENERATION_LIMITS } from '../generation/limits.ts';
 
 /** One life of a cluster, from its founding, a restore or a recovery. */
@@ -35,14 +36,14 @@ export interface Lineage {
   readonly successors?: readonly Generation[] | undefined;
   /** Set from a recovery until its generation has begun. */
   readonly pending?:
-    | {
+    | (PlanChoices & {
         readonly formerUrls: readonly string[];
-        readonly pausesControllers?: boolean | undefined;
+        /** Set if the operator has accepted that the cluster still runs. */
         readonly isForced?: boolean | undefined;
-      }
+      })
     | undefined;
   /** Set from a resume until its generation has begun, above `revision`. */
-  readonly resumed?: { readonly revision: number; readonly pausesControllers?: boolean | undefined } | undefined;
+  readonly resumed?: (PlanChoices & { readonly revision: number }) | undefined;
 }
 
 /** The generation of a cluster that records none. */

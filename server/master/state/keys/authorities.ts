@@ -108,7 +108,8 @@ export const digestOf = (authorities: Authorities): string =>
 export const SPARE_FILE = 'spare.json';
 /** All shared files, while they are being replaced. */
 const PENDING_FILE = 'pending.json';
-const KEY_FILES = [...SHARED_FILES, SPARE_FILE, PENDING_FILE];
+/** All files in `pki/` that have shared keys. */
+export const KEY_FILES = [...SHARED_FILES, SPARE_FILE, PENDING_FILE];
 
 /** Each stage of a rotation changes at least five files. A spare that more than this many contradict is outdated. */
 const MAX_DIFFERING = 2;
