@@ -10,6 +10,8 @@ export interface Consent {
   readonly isGiven: boolean;
   /** Undefined without a terminal, which is no consent. */
   readonly ask: Ask | undefined;
+  /** Replaces "Nothing was changed" in the error of a step that follows others. */
+  readonly unchanged?: string;
   /** Reports a loss that the flag has accepted. */
   warn(line: string): void;
 }
@@ -35,5 +37,8 @@ export async function requireConsent(
   }
   if (await consent.ask?.(`${texts.map((text) => `keelson: ${text}\n`).join('')}Continue?`)) return true;
   const reason = consent.ask === undefined ? texts.join('; ') : 'cancelled';
-  throw createFailure(`${reason}. Nothing was changed; ${consent.flag} accepts the loss`, details);
+  throw createFailure(
+    `${reason}. ${consent.unchanged ?? 'Nothing was changed'}; ${consent.flag} accepts the loss`,
+    details,
+  );
 }

@@ -4,7 +4,7 @@ import { ALLOW_DATA_LOSS, PLAN_FLAGS } from './recovery-flags.ts';
 /** The settings of a new cluster, unless a flag overrides them. */
 export const SETUP_DEFAULTS = {
   'cluster-cidr': '10.244.0.0/16',
-  addons: 'coredns,kube-proxy,flannel',
+  addons: 'coredns,kube-proxy,flannel,kube-router',
   'secrets-encryption': 'true',
   'local-snapshot-interval': '12h',
   // A dead node's Pods leave their Services after this time. The balancer moves a kubelet in a third of it.
@@ -14,8 +14,15 @@ export const SETUP_DEFAULTS = {
 /** Replaces `cluster-cidr` if the first master has an IPv6 address. */
 export const IPV6_POD_RANGE = 'fd00:10:244::/56';
 
+const DRY_RUN = { type: 'switch', help: 'check the machine, print the steps, and change nothing' } as const;
+
 export const SETUP_UNDO_FLAGS = {
-  'dry-run': { type: 'switch', help: 'check the machine, print the steps, and change nothing' },
+  'allow-data-loss': {
+    type: 'switch',
+    help: 'also remove Pods that have emptyDir or ephemeral volumes, run a Job, or have no controller',
+  },
+  'allow-lockout': { type: 'switch', help: 'also stop a master without which the cluster has no API' },
+  'dry-run': DRY_RUN,
 } as const;
 
 export const SETUP_JOIN_COMMANDS_FLAGS = {
@@ -47,7 +54,7 @@ export const SETUP_MACHINE_FLAGS = {
     value: 'NAMES',
     help: 'checks of this command or of kubeadm whose errors are only warnings, such as Ranges',
   },
-  ...SETUP_UNDO_FLAGS,
+  'dry-run': DRY_RUN,
 } as const;
 
 export const SETUP_WORKER_FLAGS = {
@@ -69,6 +76,10 @@ export const SETUP_WORKER_FLAGS = {
 export const SETUP_UPDATE_FLAGS = {
   package: { type: 'text', value: 'FILE', help: "Keelson's new Debian package, RPM or tarball" },
   drain: { type: 'switch', help: 'drain the node before its kubelet or runtime changes', default: 'true' },
+  'allow-data-loss': {
+    type: 'switch',
+    help: 'let the drain evict Pods that have emptyDir or ephemeral volumes, or run a Job',
+  },
   'wait-for-masters': { type: 'switch', help: 'on a master, wait while another one is down', default: 'true' },
   timeout: { type: 'duration', help: 'how long to wait for the other masters, and for the drain', default: '10m' },
   masters: { type: 'list', value: 'ADDRESSES', help: 'the addresses of all masters, after they have changed' },

@@ -9,6 +9,7 @@ import {
   objectIdentifier,
   octetString,
   sequence,
+  set,
   time,
   unsignedInteger,
 } from './der.ts';
@@ -34,6 +35,7 @@ const OID = {
   sha256WithRsa: '1.2.840.113549.1.1.11',
   subjectKeyIdentifier: SUBJECT_KEY_IDENTIFIER,
   keyUsage: '2.5.29.15',
+  extensionRequest: '1.2.840.113549.1.9.14',
   subjectAltName: '2.5.29.17',
   basicConstraints: '2.5.29.19',
   authorityKeyIdentifier: '2.5.29.35',
@@ -265,15 +267,20 @@ function signed(certificate: ToBeSigned, key: KeyObject): Buffer {
   return sequence(body, algorithm, bitString(signWithFixedSize(body, key)));
 }
 
-/** Creates a key, and a request for its certificate (RFC 2986). */
-export function createRequest(subject: Subject): { readonly requestPem: string; readonly keyPem: string } {
+/** Creates a key, and a request for its certificate (RFC 2986). `hosts` are a server's names and addresses. */
+export function createRequest(
+  subject: Subject,
+  hosts: readonly string[] = [],
+): { readonly requestPem: string; readonly keyPem: string } {
   const { publicKey, privateKey } = createKeys();
   const version = unsignedInteger(Buffer.of(0));
+  const names = sequence(extension(OID.subjectAltName, alternativeNames(hosts)));
+  const attributes = hosts.length === 0 ? [] : [sequence(objectIdentifier(OID.extensionRequest), set(names))];
   const body = sequence(
     version,
     encodeSubject(subject),
     publicKey.export({ type: 'spki', format: 'der' }),
-    explicit(0),
+    explicit(0, ...attributes),
   );
   const algorithm = sequence(objectIdentifier(OID.ecdsaWithSha256));
   const request = sequence(body, algorithm, bitString(signWithFixedSize(body, privateKey)));

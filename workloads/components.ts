@@ -62,6 +62,12 @@ export const COMPONENTS = {
       tag: 'v1.9.1-flannel3',
       evidence: "Flannel's manifest names it",
     },
+    'kube-router': {
+      repository: 'docker.io/cloudnativelabs/kube-router',
+      tag: 'v2.12.1',
+      evidence:
+        'its manifests name the repository, to which its workflow pushes each release; the Go module has this tag',
+    },
   },
 } as const satisfies { programs: Record<string, Program>; images: Record<string, Image> };
 
@@ -70,6 +76,9 @@ export type ImageName = keyof typeof COMPONENTS.images;
 
 /** The annotation of a Node with the version of Keelson whose `setup` last completed on the machine. */
 export const SETUP_VERSION_ANNOTATION = 'setup.keelson/version';
+
+/** The annotation of a Node with the names of the risks that setup has found, and that the user has not accepted. */
+export const SETUP_RISKS_ANNOTATION = 'setup.keelson/risks';
 
 /** Distinguishes the cordon of `setup update` from one that the user wants to keep. */
 export const SETUP_CORDON_ANNOTATION = 'setup.keelson/cordoned';

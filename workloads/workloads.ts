@@ -6,6 +6,7 @@ import { addonsController } from './addons/controller.ts';
 import { dnsSpreadController } from './addons/dns-spread.ts';
 import type { AddonSettings } from './addons/settings.ts';
 import { type ControllerSettings, DEFAULT_CONTROLLER_SETTINGS } from './controller-settings.ts';
+import { servingApprovingController } from './controllers/certificates/serving-approving.ts';
 import { DEFAULT_NODE_SETTINGS, type NodeSettings } from './node-settings.ts';
 import { type ForkSettings, forkSimulation, forkSimulators } from './nodes/fork.ts';
 import { ingressAddresses, serviceAddresses } from './nodes/load-balancers.ts';
@@ -48,14 +49,20 @@ export function workloads(settings: WorkloadSettings): Extension {
         simulation,
         nodes: settings.nodes ?? DEFAULT_NODE_SETTINGS,
       }),
-      ...addonControllers(settings),
+      ...masterControllers(settings, client),
       ...(simulation ? simulators(settings, client) : []),
     ],
     kinds: (client) => (simulation ? simulatedMetrics(measured(client, simulation)) : []),
   };
 }
 
-function* addonControllers({ addons, controllers }: WorkloadSettings): Iterable<ExtensionController> {
+/** Yields the controllers that only masters have. */
+function* masterControllers(
+  { addons, controllers }: WorkloadSettings,
+  client: ApiClient,
+): Iterable<ExtensionController> {
+  if (addons !== undefined && controllers.includes('certificatesigningrequest-approving'))
+    yield { record: servingApprovingController(client.authorizer, addons) };
   if (addons?.enabled !== undefined) yield { record: addonsController(addons) };
   // It relies on the ReplicaSet's controller to replace a Pod.
   if (addons !== undefined && controllers.includes('replicaset'))

@@ -24,6 +24,7 @@ const KEEP_RUNNING: ReadonlySet<string> = new Set([
   'bootstrapsigner',
   'certificatesigningrequest-approving',
   'certificatesigningrequest-signing',
+  'kubelet-serving-approving',
   'node-ipam',
   'node-lifecycle',
   // Traffic to the running Pods, which include webhooks

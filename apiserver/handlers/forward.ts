@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns';
 import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
+import { type RequestOptions, request as requestHttps } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { messageOf } from '../../base/error-message.ts';
 import { type Received, readBeginning, receiveResponse, UnaskedUpgrade } from '../../net/http-response.ts';
@@ -14,9 +14,10 @@ import { encodePath } from '../scheme/url-path.ts';
 import { isSuccess } from '../webhooks/answer-status.ts';
 import { networkErrorText } from '../webhooks/network-error.ts';
 import { HOP_BY_HOP } from './forwarded-headers.ts';
+import { kubeletIdentityCheck } from './kubelet-identity.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { Reply, Sink } from './reply.ts';
-import type { KubeletAccess, ResourceCall } from './resource-call.ts';
+import type { ResourceCall } from './resource-call.ts';
 
 /**
  * Returns another server's text response, or its error as a Status. Source: apiserver registry/generic/rest
@@ -108,13 +109,14 @@ export async function sendOn(
 
 const credentialsFor = (
   { deps }: Pick<ResourceCall, 'deps'>,
-  { server, isInsecure }: Destination,
-): Omit<KubeletAccess, 'addressTypes' | 'ca'> & { readonly rejectUnauthorized: boolean } => {
+  { server, nodeName, isInsecure }: Destination,
+): RequestOptions => {
   const { cert, key, ca } = server === 'kubelet' ? (deps.kubelets ?? {}) : {};
   return {
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
     ...(ca === undefined ? {} : trustOptions(ca)),
+    ...(nodeName === undefined ? {} : { checkServerIdentity: kubeletIdentityCheck(nodeName) }),
     rejectUnauthorized: ca !== undefined && isInsecure !== true,
   };
 };

@@ -149,6 +149,8 @@ export type PodLog = (pod: KubeObject, container: string, query: URLSearchParams
 export interface Destination {
   /** For `kubelet`, the kubelet credentials are used and the address comes from the Node. */
   readonly server: 'kubelet' | 'workload';
+  /** The node of a kubelet. */
+  readonly nodeName?: string;
   readonly scheme: 'http' | 'https';
   readonly host: string;
   /** '' means the scheme's default port. */

@@ -15,7 +15,7 @@ export async function found(life: Life, size: number): Promise<void> {
   for (const box of isListed ? boxes : boxes.slice(0, 1)) {
     box.flags = {
       ...own,
-      ...(isListed ? { join: boxes.map(apiUrlOf).join(), token: PRESHARED_TOKEN } : { init: 'true' }),
+      ...(isListed ? { join: boxes.map(apiUrlOf).join(), ...LASTING_TOKEN } : { init: 'true' }),
     };
     box.archiveUrl = life.archiveUrl;
     life.wanted.add(box);
@@ -27,6 +27,8 @@ export async function found(life: Life, size: number): Promise<void> {
 }
 
 export const PRESHARED_TOKEN = 'keelson2.0123456789abcdef0123456789abcdef';
+/** A master may be reinstalled days after the founding. */
+export const LASTING_TOKEN = { token: PRESHARED_TOKEN, 'token-never-expires': 'true' } as const;
 /** How long the operator waits for a master to start. */
 export const START_MS = 90_000;
 

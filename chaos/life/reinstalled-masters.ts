@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { apiUrlOf } from './lab.ts';
 import { recordOf, type Script } from './life.ts';
-import { PRESHARED_TOKEN, reinstall, START_MS } from './membership.ts';
+import { LASTING_TOKEN, reinstall, START_MS } from './membership.ts';
 
 /** An empty machine with the list of all masters must not found a second cluster, whatever its place in the list. */
 export const reinstalledMasters: Script = async (life, recuperate) => {
@@ -13,7 +13,7 @@ export const reinstalledMasters: Script = async (life, recuperate) => {
     lab.note(`== ${box.name} is reinstalled`);
     await reinstall(life, box);
     box.history.isDamaged = true;
-    box.flags = { join: masters.map(apiUrlOf).join(), token: PRESHARED_TOKEN };
+    box.flags = { join: masters.map(apiUrlOf).join(), ...LASTING_TOKEN };
     lab.controls.partition(
       [box],
       masters.filter((other) => other !== box),

@@ -74,7 +74,12 @@ function undoCommand(): Command {
     );
   const given = addSettings(command, SETUP_UNDO_FLAGS);
   return command.action(async () => {
-    const isDryRun = parseFlags(SETUP_UNDO_FLAGS, given).get('dry-run');
-    await (await load()).undo({ isDryRun, print: printLine });
+    const flags = parseFlags(SETUP_UNDO_FLAGS, given);
+    const request = {
+      isDryRun: flags.get('dry-run'),
+      allowsDataLoss: flags.get('allow-data-loss'),
+      allowsLockout: flags.get('allow-lockout'),
+    };
+    await (await load()).undo(request, printLine);
   });
 }

@@ -9,6 +9,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Access } from '../../kube-client/access.ts';
 import { pathsOf, readRecord, storeAccess } from '../../server/master/state/directory.ts';
+import { readIntactCopy } from '../../server/master/state/settings/copy.ts';
 import type { StatusTarget } from '../../server/master/status/gather.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
@@ -136,7 +137,12 @@ function readCluster(root: string): LocalCluster {
   const paths = pathsOf(root);
   const master = readRecord(paths);
   if (master !== undefined)
-    return { master, connection: storeAccess(paths, master), apiAccess: tlsBeside(join(paths.pki, 'ca.crt')) };
+    return {
+      master,
+      connection: storeAccess(paths, master),
+      apiAccess: tlsBeside(join(paths.pki, 'ca.crt')),
+      settings: readIntactCopy(paths)?.settings?.values,
+    };
   const path = join(root, 'endpoints.json');
   if (!existsSync(path) && existsSync(`${root}/.`) && readdirSync(root).length === 0)
     throw new UsageError(`--data-dir: ${describeEmpty(root)}`);

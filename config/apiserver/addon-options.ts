@@ -1,4 +1,5 @@
-import { formatIp, type IpRange } from '../../apiserver/api/meta/ip.ts';
+import type { ServiceNetwork } from '../../apiserver/allocation/service-network.ts';
+import { formatCidr, formatIp } from '../../apiserver/api/meta/ip.ts';
 import { assert } from '../../base/assert.ts';
 import { ADDONS, type AddonSettings } from '../../workloads/addons/settings.ts';
 import type { Settings } from '../settings.ts';
@@ -8,7 +9,8 @@ import { invalidValue, UsageError } from '../usage-error.ts';
 const DNS_OFFSET = 10n;
 
 /** Reads the settings of the add-ons. Returns undefined except on a master. Errors: UsageError. */
-export function addonSettings(settings: Settings, [services]: readonly IpRange[]): AddonSettings | undefined {
+export function addonSettings(settings: Settings, { ranges, nodePorts }: ServiceNetwork): AddonSettings | undefined {
+  const [services] = ranges;
   assert(services !== undefined, 'there is a Service range');
   if (settings.mode !== 'master') return undefined;
   const names = settings.get('addons');
@@ -17,12 +19,14 @@ export function addonSettings(settings: Settings, [services]: readonly IpRange[]
     'kube-proxy': imageOf(settings, 'kube-proxy'),
     flannel: imageOf(settings, 'flannel'),
     'flannel-cni-plugin': imageOf(settings, 'flannel-cni-plugin'),
+    'kube-router': imageOf(settings, 'kube-router'),
   };
   const enabled = ADDONS.filter((name) => names.includes(name));
   if (enabled.length < new Set(names).size && names.join() !== 'none')
     throw invalidValue('addons', names.join(), `must be none, or a list of ${ADDONS.join(', ')}`);
-  if (enabled.includes('kube-proxy') && !settings.get('allow-privileged'))
-    throw new UsageError('the add-on kube-proxy needs --allow-privileged; or set --addons without it', {
+  const privileged = enabled.find((name) => name === 'kube-proxy' || name === 'kube-router');
+  if (privileged !== undefined && !settings.get('allow-privileged'))
+    throw new UsageError(`the add-on ${privileged} needs --allow-privileged; or set --addons without it`, {
       conflict: 'allow-privileged',
     });
   if (enabled.includes('coredns') && services.first + DNS_OFFSET > services.last)
@@ -37,6 +41,8 @@ export function addonSettings(settings: Settings, [services]: readonly IpRange[]
     enabled: names.length > 0 ? enabled : undefined,
     images,
     clusterCidr,
+    serviceCidr: ranges.map(formatCidr).join(),
+    nodePorts: `${nodePorts.first}-${nodePorts.last}`,
     dnsIp,
     apiHosts: settings.get('tls-san'),
   };

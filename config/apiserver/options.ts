@@ -188,7 +188,7 @@ function readSettings(settings: Settings): ApiServerSettings {
     controllers: controllers(settings),
     controllerSettings: controllerSettings(settings),
     nodes: nodeSettings(settings, serviceNetwork(settings).ranges),
-    addons: addonSettings(settings, serviceNetwork(settings).ranges),
+    addons: addonSettings(settings, serviceNetwork(settings)),
     simulatedNodes: settings.get('simulated-nodes'),
     simulationFile: simulationFile(settings),
     kubelets: kubelets(settings),

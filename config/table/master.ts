@@ -67,6 +67,10 @@ export const MASTER_SETTINGS = settingsSection(
       secret: true,
     }),
     'token-file': machine({ type: 'file', help: 'a file with that token', secret: true }),
+    'token-never-expires': machine({
+      type: 'switch',
+      help: 'let the pre-shared token, which gives full control, admit masters for longer than 24 hours',
+    }),
     'apiserver-workers': machine({
       type: 'text',
       value: 'N',

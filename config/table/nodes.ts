@@ -43,13 +43,18 @@ const ADDONS = settingsSection(
   {
     addons: cluster('network', {
       type: 'list',
-      help: 'add-ons to install: coredns, kube-proxy, flannel, or none; those that Keelson has installed and that are not listed are removed',
+      help: 'add-ons to install: coredns, kube-proxy, flannel, kube-router (enforces NetworkPolicies), or none; those that Keelson has installed and that are not listed are removed',
       derived: 'coredns and kube-proxy in a cluster that is created with --cluster-cidr',
     }),
     'coredns-image': cluster('network', { ...IMAGE, help: 'image of the add-on coredns' }),
     'kube-proxy-image': cluster('network', { ...IMAGE, help: 'image of the add-on kube-proxy' }),
     'flannel-image': cluster('network', { ...FLANNEL_IMAGE, help: 'image of the add-on flannel' }),
     'flannel-cni-plugin-image': cluster('network', { ...FLANNEL_IMAGE, help: "image with flannel's CNI plugin" }),
+    'kube-router-image': cluster('network', {
+      ...IMAGE,
+      derived: 'one from docker.io',
+      help: 'image of the add-on kube-router',
+    }),
   },
 );
 

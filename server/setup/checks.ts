@@ -10,7 +10,6 @@ import { SETUP_LIMITS } from './limits.ts';
 import { MIB, reservedMibOf } from './memory.ts';
 import {
   finalVersionOf,
-  hasEscapes,
   isInstalledByHand,
   kubeletReleaseOf,
   MAX_SKEW,
@@ -19,9 +18,8 @@ import {
 import { type Facts, type Finding, INSTALLABLE, type SetupState } from './model.ts';
 import { FILES, NODE } from './places.ts';
 import { checkResolver } from './resolver.ts';
+import { checkRisks } from './risks.ts';
 import { isWritable } from './steps.ts';
-
-const PRIVATE_RANGES = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
 
 /** Returns everything that would keep the machine from becoming ready. */
 export const checkMachine = (state: SetupState, missingPackages: MissingPackages): readonly Finding[] =>
@@ -34,6 +32,7 @@ export const checkMachine = (state: SetupState, missingPackages: MissingPackages
     ...checkFirewall(state),
     ...checkContainerd(state.facts),
     ...checkPrograms(state, missingPackages),
+    ...checkRisks(state),
   ]);
 
 /**
@@ -87,7 +86,6 @@ function checkSystem({ facts, request }: SetupState): readonly Finding[] {
   const missing = ['cpu', 'cpuset', 'memory', 'pids'].filter((name) => controllers?.includes(name) === false);
   const isSmall = request.role === 'master' && facts.memoryBytes < SETUP_LIMITS.masterMemoryBytes;
   return [
-    ...warning('Swap', facts.hasSwap && !facts.isNode, 'Pods will not use the swap, but Secrets may be written to it'),
     ...error(
       'Modules',
       facts.lacksModules,
@@ -99,19 +97,12 @@ function checkSystem({ facts, request }: SetupState): readonly Finding[] {
   ];
 }
 
-function checkNetwork({ facts, cluster, request }: SetupState): readonly Finding[] {
+function checkNetwork({ facts, cluster }: SetupState): readonly Finding[] {
   const { networks, busyPorts, activeUnits, record } = facts;
   const isLocal = networks.some((network) => network.startsWith(`${cluster.address}/`));
-  const isPrivate = (network: string): boolean => PRIVATE_RANGES.some((range) => overlaps(range, network));
-  const isPublic = networks.some((network) => network.startsWith(`${cluster.address}/`) && !isPrivate(network));
   const remedy = 'a new cluster takes other ranges with --cluster-cidr and --set service-cluster-ip-range=CIDR';
   return [
     ...conflict('Address', !isLocal, `${cluster.address} is not an address of this machine`),
-    ...warning(
-      'Address',
-      !facts.isNode && request.address === undefined && isPublic && networks.some(isPrivate),
-      `${cluster.address} is public, and the Pods' traffic is not encrypted; --advertise-address chooses a private address`,
-    ),
     ...busyPorts.flatMap(({ port, unit }) =>
       error(
         `Port-${port}`,
@@ -192,7 +183,6 @@ function checkVersions(state: SetupState, missingPackages: MissingPackages): rea
   const { facts, request, cluster } = state;
   const { versions = {} } = request;
   const kubelet = finalVersionOf('kubelet', state, missingPackages);
-  const runc = finalVersionOf('runc', state, missingPackages);
   const containerd = finalVersionOf('containerd', state, missingPackages);
   const oldest = oldestContainerdFor(kubelet[1]);
   const skew = minorOf(cluster.release) - kubelet[1];
@@ -218,11 +208,6 @@ function checkVersions(state: SetupState, missingPackages: MissingPackages): rea
       !isOlder(containerd, [2, 0, 0]) &&
         formatsIn(facts.containerd.dropIns).some((each) => each > newestFormatOf(containerd)),
       `containerd ${containerd.join('.')} rejects files in ${NODE.containerdDropIns} with a version above ${newestFormatOf(containerd)}`,
-    ),
-    ...warning(
-      'Runc',
-      hasEscapes(runc),
-      `containers can escape from runc ${runc.join('.')} (CVE-2025-31133); upgrade it, or run sudo keelson setup update --install`,
     ),
   ];
 }

@@ -21,6 +21,7 @@ import { readRequest, readSecret } from './request.ts';
 import { idOf, isRestored, planRestore, trialOf } from './restore.ts';
 import { surveyCluster } from './survey.ts';
 import { planUndo } from './undo.ts';
+import { requireUndoConsent, type UndoRequest } from './undo-consent.ts';
 
 /** Turns this machine into a master or a worker. Errors: UsageError before anything is written; ExitError. */
 export function setUp(role: Role, given: Given, printLine: Print): Promise<void> {
@@ -112,19 +113,15 @@ export async function printJoinCommands(ttlMs: number, print: (data: unknown, te
 }
 
 /** Undoes the setup, and keeps the data. Errors: UsageError before anything is changed; ExitError. */
-export function undo({
-  isDryRun,
-  print: printLine,
-}: {
-  readonly isDryRun: boolean;
-  readonly print: Print;
-}): Promise<void> {
+export function undo(request: UndoRequest, printLine: Print): Promise<void> {
   return withLedger(async (ledger) => {
     const { setup } = ledger.record;
     if (setup === undefined) return printLine('There is nothing to undo.');
     const facts = await inspectMachine(ledger.record, setup.choices);
     const plan = planUndo(facts);
-    if (!review(plan, { isDryRun, print: printLine })) return;
+    const applies = review(plan, { isDryRun: request.isDryRun, print: printLine });
+    await requireUndoConsent(setup.choices, facts, request);
+    if (!applies) return;
     await ledger.note({ ...setup, isComplete: false });
     await apply(plan, { ledger, print: printLine });
     await ledger.note(undefined);

@@ -54,7 +54,6 @@ export async function inspectMachine(record: SetupRecord, choices: Choices): Pro
     ...modules,
     podInterfaces: readIfAny('/proc/net/dev')?.match(/(?<=^ *)(?:cni0|flannel(?:-v6)?\.1)(?=:)/gm) ?? [],
     controllers: readIfAny('/sys/fs/cgroup/cgroup.controllers')?.split(/\s/),
-    hasSwap: /^\//m.test(readIfAny('/proc/swaps') ?? ''),
     memoryBytes: totalmem(),
     networks: listNetworks(),
     busyPorts,

@@ -33,6 +33,12 @@ export function reservedMibOf(state: SetupState): number {
   return chosen === 'default' ? defaultReservedMib(state.request.role, state.facts) : chosen;
 }
 
+/** Returns the drop-ins that keep the services' memory, which has Secrets, out of the swap. Only a new node gets them. */
+export function swapFiles({ request, facts }: SetupState): readonly FileSpec[] {
+  const paths = [FILES.kubeletSwap, FILES.containerdSwap, ...when(request.role === 'master', FILES.masterSwap)];
+  return when(!facts.isNode, ...paths).map((path) => publicFile(path, ['[Service]', 'MemorySwapMax=0']));
+}
+
 /** Returns the drop-ins that keep the kernel from reclaiming the reserved memory. */
 export function protectionFiles(state: SetupState): readonly FileSpec[] {
   const reservedMib = reservedMibOf(state);

@@ -53,6 +53,7 @@ export interface Update {
   readonly masters: readonly string[] | undefined;
   readonly token: SetupToken | undefined;
   readonly drains: boolean;
+  readonly allowsDataLoss: boolean;
   readonly awaitsMasters: boolean;
   readonly timeoutMs: number;
 }
@@ -146,7 +147,6 @@ export interface Facts {
   readonly podInterfaces: readonly string[];
   /** Undefined without cgroup v2. */
   readonly controllers: readonly string[] | undefined;
-  readonly hasSwap: boolean;
   readonly memoryBytes: number;
   /** The machine's addresses with their prefix lengths, the default one first. */
   readonly networks: readonly string[];
@@ -171,6 +171,8 @@ export interface SetupState {
   readonly credentials: Texts | undefined;
   /** The newest kubelet that the package manager has, if it was asked. */
   readonly offeredKubelet?: string | undefined;
+  /** The UIDs of the Pods whose loss the user has accepted on the terminal. */
+  readonly acceptedPods?: readonly string[] | undefined;
   /** Random texts for a new cluster. */
   readonly fresh: { readonly token: string; readonly backupKey: string };
 }
@@ -196,6 +198,7 @@ export type Task =
   | 'finish-bootstrap'
   | 'await-backup'
   | 'allow-learning'
+  | 'offer-serving'
   | 'kubeconfig'
   | 'join'
   | 'label'

@@ -17,6 +17,9 @@ export const FILES = {
   runcMark: '/usr/local/share/keelson-setup/runc',
   systemMemory: '/etc/systemd/system/system.slice.d/10-keelson.conf',
   masterMemory: '/etc/systemd/system/keelson-server.service.d/10-keelson.conf',
+  masterSwap: '/etc/systemd/system/keelson-server.service.d/20-keelson-swap.conf',
+  kubeletSwap: '/etc/systemd/system/kubelet.service.d/20-keelson-swap.conf',
+  containerdSwap: '/etc/systemd/system/containerd.service.d/20-keelson-swap.conf',
   /** Exists only while containerd's programs may be incomplete. */
   unpacking: '/var/cache/keelson-setup/unpacking',
   kubeletDefaults: '/etc/kubernetes/kubelet.conf.d/00-keelson-defaults.conf',
@@ -31,6 +34,7 @@ export const NODE = {
   bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',
   ca: '/etc/kubernetes/pki/ca.crt',
   certificate: '/var/lib/kubelet/pki/kubelet-client-current.pem',
+  servingCertificate: '/var/lib/kubelet/pki/kubelet-server-current.pem',
   kubeletConfig: '/var/lib/kubelet/config.yaml',
   kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
   kubeletDropIns: '/etc/kubernetes/kubelet.conf.d',

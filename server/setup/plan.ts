@@ -62,7 +62,11 @@ function masterSteps(state: SetupState): readonly Step[] {
   const variables = when<FileSpec>(text !== '', { path: FILES.credentials, text, mode: 0o600 });
   const start = (...files: readonly FileSpec[]) =>
     serviceSteps(facts, 'keelson-server', { files: [...variables, ...files] });
-  const last = [task('allow-learning'), ...when(isWritable(facts, facts.administrator.kubeconfig), task('kubeconfig'))];
+  const last = [
+    task('allow-learning'),
+    task('offer-serving'),
+    ...when(isWritable(facts, facts.administrator.kubeconfig), task('kubeconfig')),
+  ];
   if (!isFirstStart(facts)) return [...start(lasting), ...last];
   if (cluster.caHash === undefined)
     return [

@@ -1,7 +1,7 @@
 /** The steps that a setup and an update share. */
 
 import { MODULES, sysctlConfig } from './contents.ts';
-import { protectionFiles } from './memory.ts';
+import { protectionFiles, swapFiles } from './memory.ts';
 import type { Facts, FileSpec, SetupState, Stage, Step } from './model.ts';
 import { DATA_DIRECTORY, FILES, SERVICE_USER } from './places.ts';
 import { hashOf, isWritable, run, when, write } from './steps.ts';
@@ -21,7 +21,7 @@ export function systemSteps(state: SetupState): readonly Step[] {
   const { facts, cluster } = state;
   return [
     ...when(!facts.hasServiceUser, ADD_USER),
-    ...changedFiles(facts, [MODULES, sysctlConfig(cluster), ...protectionFiles(state)]).map(write),
+    ...changedFiles(facts, [MODULES, sysctlConfig(cluster), ...protectionFiles(state), ...swapFiles(state)]).map(write),
     ...when(facts.missingModules.length > 0, run('modprobe', '--all', ...facts.missingModules)),
     run('/lib/systemd/systemd-sysctl', FILES.sysctl),
     run('systemctl', 'daemon-reload'),

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import type { Node } from '../../apiserver/api/core/node.ts';
 import { assert } from '../../base/assert.ts';
 import { VERSION } from '../../base/version.ts';
-import { SETUP_VERSION_ANNOTATION } from '../../workloads/components.ts';
+import { SETUP_RISKS_ANNOTATION, SETUP_VERSION_ANNOTATION } from '../../workloads/components.ts';
 import { nodeHost } from '../host/node.ts';
 import { pending, waitFor } from '../host/wait.ts';
 import { parsePresharedToken } from '../master/membership/preshared-token.ts';
 import { listFor } from '../master/membership/token-commands.ts';
 import { apiOf, CONFLICT, NOT_FOUND } from '../master/state/admin-api.ts';
+import { OWN_CA } from '../master/state/settings/kubelet-ca.ts';
 import { RELEASE_FLAG } from '../master/state/settings/release.ts';
 import type { Observation } from '../master/status/observation.ts';
 import { isReady } from '../nodes/pod-state.ts';
@@ -25,7 +26,9 @@ import { connectAsKubelet } from './node-api.ts';
 import { BALANCER, FILES, NODE, RUN_DIRECTORY } from './places.ts';
 import { execute, keelson, query } from './program.ts';
 import { readIfAny } from './read.ts';
-import { isWritable } from './steps.ts';
+import { findUnacceptedRisks } from './risks.ts';
+import { offerServingCertificates, VERIFY_KUBELETS } from './serving.ts';
+import { isWritable, when } from './steps.ts';
 import { connectWithToken } from './survey.ts';
 import type { SetupToken } from './token.ts';
 import { updateKubeProxy } from './update/addons.ts';
@@ -50,6 +53,10 @@ export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: 
     text: "let balancers read the masters' addresses",
     run: () => waitFor(MASTER_RETRIES, allowLearning),
   },
+  'offer-serving': {
+    text: 'let kubelets obtain serving certificates, if the cluster verifies them',
+    run: () => waitFor(MASTER_RETRIES, () => offerServingCertificates({ isUpdate: false })),
+  },
   kubeconfig: { text: "write an administrator's ~/.kube/config", run: writeKubeconfig },
   join: { text: "run kubeadm join through the balancer, with the node's labels and taints", run: joinNode },
   label: { text: `label the node ${CONTROL_PLANE}`, run: labelNode },
@@ -64,8 +71,8 @@ export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: 
   },
   drain: {
     text: 'cordon the node, and evict its Pods as their disruption budgets allow',
-    run: ({ request, print }) =>
-      drain(connectAsKubelet(), request.name, { print, timeoutMs: updateOf(request).timeoutMs }),
+    run: ({ request, print, acceptedPods }) =>
+      drain(connectAsKubelet(), request.name, { ...updateOf(request), print, acceptedPods }),
   },
   'kube-proxy': {
     text: 'give kube-proxy the newest known patch, unless you have chosen its image',
@@ -83,11 +90,16 @@ function updateOf({ update }: Request): Update {
 }
 
 /**
- * Records Keelson's version in an annotation of the Node. Only `keelson status` reads it, so a failure does not fail
- * the command.
+ * Records Keelson's version and the machine's risks in annotations of the Node. Only `keelson status` reads them, so a
+ * failure does not fail the command.
  */
-async function annotateNode({ request: { name }, print }: Context): Promise<void> {
-  const body = { metadata: { annotations: { [SETUP_VERSION_ANNOTATION]: VERSION } } };
+async function annotateNode(context: Context): Promise<void> {
+  const {
+    request: { name },
+    print,
+  } = context;
+  const risks = findUnacceptedRisks(context).join() || null;
+  const body = { metadata: { annotations: { [SETUP_VERSION_ANNOTATION]: VERSION, [SETUP_RISKS_ANNOTATION]: risks } } };
   await waitFor(MASTER_RETRIES, () => connectAsKubelet().call('PATCH', `/api/v1/nodes/${name}`, body)).catch(() =>
     print('The Node could not be annotated, so keelson status will report it as outdated.'),
   );
@@ -97,7 +109,9 @@ async function finishBootstrap({ request, cluster }: Context): Promise<void> {
   const settings = Object.entries(bootstrapSettings(request, cluster.address)).filter(
     ([name]) => name !== RELEASE_FLAG,
   );
-  await execute(keelson('config', 'set', ...settings.map((pair) => pair.join('='))), 'keelson-server');
+  // The CA's file does not exist before the first start.
+  const verifying = when(!(OWN_CA.name in request.clusterSettings), VERIFY_KUBELETS);
+  await execute(keelson('config', 'set', ...settings.map((pair) => pair.join('=')), ...verifying), 'keelson-server');
   const token = parsePresharedToken(readIfAny(FILES.token) ?? '', FILES.token, nodeHost);
   for (const { id } of await listFor(MASTER)) if (id === token?.id) await execute(keelson('token', 'delete', id));
 }

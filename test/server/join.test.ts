@@ -14,7 +14,7 @@ import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { createCa, issueServing, type KeyPair } from '../../pki/certificate.ts';
+import { createCa, issueClient, issueServing, type KeyPair } from '../../pki/certificate.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { compareCredentials } from '../../server/apiserver/compare-credentials.ts';
 import { nodeHost } from '../../server/host/node.ts';
@@ -41,9 +41,13 @@ import {
   createToken,
   deleteToken,
   type JoinToken,
+  NEVER_MS,
+  readToken,
   requireToken,
+  TOKENS,
   tokenText,
 } from '../../server/master/state/token.ts';
+import { findUnlimitedTokens } from '../../server/master/status/tokens.ts';
 import { type RunningMember, runMember } from '../../server/member/run.ts';
 import { removeMember } from '../../server/membership/remove.ts';
 import { createLogger } from '../../server/process/log.ts';
@@ -100,18 +104,51 @@ describe('obtaining the credentials', () => {
       handler: async (request) => routes(request) ?? textReply(404, ''),
       host: '127.0.0.1',
       port: 0,
-      tls: { cert: tls.certificatePem, key: tls.keyPem },
+      tls: { cert: tls.certificatePem, key: tls.keyPem, clientCa: ca.certificatePem },
       logger,
       stop: () => undefined,
     });
+    const url = `https://127.0.0.1:${server.port}${PAUSE_PATH}`;
+    const ask = (issuer?: KeyPair) => {
+      const pair = issuer && issueClient(issuer, { commonName: 'system:node:a' }, Date.now());
+      return nodeHost.send(
+        { isInsecure: true, cert: pair?.certificatePem, key: pair?.keyPem },
+        { ...MASTER_REQUEST, url },
+      );
+    };
+    const rejected = await Promise.all([ask(), ask(other)]);
     const texts = [];
     for (const write of [CONTROLLERS_PAUSE.put({}), CONTROLLERS_PAUSE.delete()]) {
       await commit(kv, [write]);
-      const url = `https://127.0.0.1:${server.port}${PAUSE_PATH}`;
-      texts.push((await nodeHost.send({ isInsecure: true }, { ...MASTER_REQUEST, url })).text);
+      texts.push((await ask(ca)).text);
     }
     await server.close();
     assert.deepEqual(texts, ['{"isPaused":true}', '{"isPaused":false}']);
+    assert.deepEqual(
+      rejected.map(({ status }) => status),
+      [401, 401],
+    );
+  });
+
+  it("extends a pre-shared token's life only for a restore, or on request", async () => {
+    const registration = {
+      token: { id: 'feed0000', secret: '1'.repeat(32), proofKey: 'key' },
+      sealKey: authorities['seal.key'],
+    };
+    for (const [change, expected] of [
+      [{ expiresMs: 1 }, 1],
+      [{ expiresMs: 2 }, 1],
+      [{ expiresMs: 3, renews: true }, 3],
+      [{ expiresMs: NEVER_MS }, NEVER_MS],
+      [{ expiresMs: 4 }, NEVER_MS],
+    ] as const) {
+      await registerToken(kv, { ...registration, ...change });
+      assert.equal((await readToken(kv, 'feed0000'))?.expiresMs, expected);
+    }
+    assert.deepEqual(await findUnlimitedTokens(kv, {}), []);
+    await commit(kv, [TOKENS.put({ id: 'feed0000', secretHash: '', expiresMs: NEVER_MS }, 'feed0000')]);
+    assert.deepEqual(await findUnlimitedTokens(kv, {}), ['feed0000']);
+    await deleteToken(kv, 'feed0000');
   });
 
   /** Returns the grant or the error message, and whether the server received a token. */
@@ -219,7 +256,7 @@ describe('obtaining the credentials', () => {
   });
   const preshared = (sealKey: string) => async (): Promise<JoinToken> => {
     const token = { id: '0a1b2c3d', secret: '1'.repeat(32), proofKey: 'key' };
-    assert.equal(await registerToken(kv, { token, sealKey }), 'added');
+    assert.equal(await registerToken(kv, { token, sealKey, expiresMs: Date.now() + 3_600_000 }), 'added');
     return { ...token, caHash: caHashOf(ca.certificatePem) };
   };
   const failingAudit = new AuditLog(

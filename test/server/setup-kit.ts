@@ -29,7 +29,6 @@ export const EMPTY_MACHINE: Facts = {
   activeUnits: [],
   missingModules: [],
   controllers: ['cpu', 'cpuset', 'memory', 'pids'],
-  hasSwap: false,
   memoryBytes: 2 ** 32,
   networks: ['10.0.0.1/24'],
   busyPorts: [],

@@ -71,11 +71,10 @@ test('each check finds its problem', () => {
     containerd: { ...EMPTY_MACHINE.containerd, config },
   });
   const rows: readonly [Partial<Facts>, Partial<Request>, string][] = [
-    [{ hasSwap: true }, {}, 'warning Swap'],
     [{ lacksModules: true }, {}, 'error Modules'],
     [{ lacksModules: true }, { ignored: ['modules'] }, 'warning Modules'],
     [{ hasUfw: true, activeUnits: ['firewalld'] }, {}, 'warning Firewalld,warning Ufw'],
-    [{ versions: { ...EMPTY_MACHINE.versions, runc: [1, 1, 15] } }, {}, 'warning Runc'],
+    [{ versions: { ...EMPTY_MACHINE.versions, runc: [1, 1, 15] } }, {}, 'error ContainerEscape'],
     [{ versions: { ...EMPTY_MACHINE.versions, runc: [1, 3, 2] } }, { installs: true }, ''],
     [{ containerd: { ...EMPTY_MACHINE.containerd, dropIns: 'version = 4' } }, {}, 'error Containerd'],
     [{}, { reservedMib: 4000 }, 'conflict Mem'],
@@ -178,7 +177,7 @@ test('a restore continues its own earlier run, and rejects any other data', asyn
     [ARCHIVE, starting, false, /^Data$/],
     [ARCHIVE, member, false, /^Data$/],
     [ARCHIVE, member, true, /^restored$/],
-    [ARCHIVE, { hasSwap: true }, false, /^Swap$/],
+    [ARCHIVE, { memoryBytes: 2 ** 30 }, false, /^Mem$/],
     [SNAPSHOT, {}, false, /keelson snapshot restore .backup.db --pki=.pki\n {2}keelson server --init/],
     [SNAPSHOT, store, true, /:\n {2}keelson server --init/],
     [SNAPSHOT, store, false, /^Data$/],

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import type { Read } from '../../kube-client/list.ts';
+import { createCa, issueServing, type KeyPair } from '../../pki/certificate.ts';
 import { nodeHost } from '../../server/host/node.ts';
 import { observeAddons } from '../../server/master/status/addons.ts';
+import { diagnoseKubelets, observeKubelets } from '../../server/master/status/kubelets.ts';
 import { diagnoseNodes, noteNodes, observeNodes } from '../../server/master/status/nodes.ts';
 import { observeObjects } from '../../server/master/status/objects.ts';
+import { diagnosePolicies, findUnenforcedPolicies } from '../../server/master/status/policies.ts';
 import { SETUP_VERSION_ANNOTATION } from '../../workloads/components.ts';
 import { startWholeServer } from '../apiserver/kit/server.ts';
 
@@ -122,4 +128,49 @@ test('a webhook blocks if it fails closed, and its server is missing, down or un
     blockingWebhooks?.map(({ name }) => name),
     ['down.a.b', 'untrusted.a.b', 'missing.a.b'],
   );
+});
+
+test('NetworkPolicies are a problem while Flannel runs without an enforcer', async () => {
+  const daemonSet = (name: string, { nodes = 2, args = [] as string[], labels = {} } = {}) => ({
+    metadata: { namespace: 'a', name, labels },
+    spec: { template: { spec: { containers: [{ name, args }] } } },
+    status: { desiredNumberScheduled: nodes, numberReady: nodes },
+  });
+  const flannel = daemonSet('kube-flannel-ds');
+  const labels = { 'addons.keelson/enforces-network-policies': 'true' };
+  for (const [policies, items, expected] of [
+    [[], [flannel], /^$/],
+    [[{}], [], /^$/],
+    [[{}], [flannel], /run sudo keelson config set addons=coredns,flannel,kube-router;/],
+    [[{}], [flannel, daemonSet('kube-router')], /^$/],
+    [[{}], [flannel, daemonSet('kube-router', { nodes: 1 })], /a\/kube-router running on all nodes/],
+    [[{}], [flannel, daemonSet('kube-router', { args: ['--run-firewall=false'] })], /config set/],
+    [[{}], [flannel, daemonSet('mine', { labels })], /^$/],
+  ] as const) {
+    const read = readerOf({ networkpolicies: { items: policies }, daemonsets: { items } });
+    const [problem] = diagnosePolicies(await findUnenforcedPolicies(read, 'coredns,flannel'));
+    assert.match(problem?.remedy ?? '', expected);
+  }
+});
+
+test('the verification of kubelets is advised only when all have their certificates', async (t) => {
+  const ca = createCa('ca', Date.now());
+  const serve = async (name: string, issuer: KeyPair) => {
+    const pair = issueServing(issuer, { commonName: `system:node:${name}` }, ['127.0.0.1'], Date.now());
+    const server = createServer({ cert: pair.certificatePem, key: pair.keyPem }, (_, response) => response.end());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    return { name, url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, createdMs: 0 };
+  };
+  const [good, own] = [await serve('good', ca), await serve('own', createCa('self-signed', Date.now()))];
+  const down = { name: 'down', url: `https://127.0.0.1:${(await freePorts(1))[0]}`, createdMs: 0 };
+  for (const [trust, kubelets, expected] of [
+    ['none', [good, own, down], /^kubelets-unverified .* and on own, down, run sudo keelson setup update/],
+    ['none', [good], /^kubelets-unverified .* have their certificates, so run sudo keelson config set/],
+    ['own', [good, down, { ...own, createdMs: Date.now() }], /^$/],
+    ['own', [own, { ...good, name: 'other' }], /^kubelet-certificate logs and exec fail on other, own,/],
+  ] as const) {
+    const found = await observeKubelets(kubelets, { host: nodeHost, ca: ca.certificatePem, trust, timeoutMs: 60_000 });
+    assert.match([...diagnoseKubelets(found)].flatMap(Object.values).join(' '), expected);
+  }
 });

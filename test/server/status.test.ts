@@ -150,6 +150,15 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
     'nodes-down',
     '2 of 3 nodes are not ready: n1, n2',
   ],
+  [{ kubelets: { areVerified: false, invalid: ['n1'], unknown: [] } }, 'kubelets-unverified', 'do not verify'],
+  [{ kubelets: { areVerified: true, invalid: ['n1'], unknown: [] } }, 'kubelet-certificate', 'fail on n1'],
+  [{ unenforcedPolicies: { addons: ['coredns', 'flannel'] } }, 'policies-unenforced', 'not enforced'],
+  [
+    { nodes: { count: 1, notReady: [], outdated: [], risks: [{ name: 'n1', risk: 'ContainerEscape' }] } },
+    'node-unsafe',
+    'on n1, containers can escape',
+  ],
+  [{ unlimitedTokens: ['0a1b2c3d'] }, 'token-unlimited', 'never expires'],
   [{ addons: [{ name: 'flannel', ready: 0, desired: 1, failure: 'fails' }] }, 'addon-failing', 'flannel fails'],
   [
     { blockingWebhooks: [{ name: 'a.b.c', configuration: 'a/b', resources: ['pods'], reason: 'refused' }] },
@@ -189,13 +198,15 @@ test('a shell and the parser accept every advised command, and it selects the sa
     return formatStatus(cluster, findProblems(cluster, NOW_MS, selection), selection);
   });
   const commands = texts.flatMap(commandsIn);
-  assert.deepEqual(texts.join('\n').match(/(?<!run )keelson \w+.*/g), null);
+  assert.deepEqual(texts.join('\n').match(/(?<!run (?:sudo )?)keelson \w+.*/g), null);
   assert.ok(commands.some((line) => line.startsWith('keelson cluster remove m2 --data-dir ')));
   for (const line of new Set(commands)) {
     const words = execFileSync('sh', ['-c', `printf '%s\\n' ${line}`], { encoding: 'utf8' })
       .split('\n')
       .slice(1, -1);
-    assert.equal((await parse(words))?.opts()['dataDir'], selection.dataDir, line);
+    const command = (await parse(words)) ?? assert.fail(line);
+    // Setup knows only one directory.
+    assert.equal(command.opts()['dataDir'], words[0] === 'setup' ? undefined : selection.dataDir, line);
   }
 });
 

@@ -175,6 +175,18 @@ describe('the add-ons of one cluster', () => {
     await until(config, ({ data }) => /host-gw.*"Network": "10.244.*"IPv6Network": "fd00/s.test(data['net-conf.json']));
   });
 
+  it('include kube-router on request, which follows the ranges of the Services', async () => {
+    const path = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-router';
+    const argsIn = ({ spec }: Answer['body']): string => spec?.template.spec.containers[0].args.join(' ') ?? '';
+    const flags = { ...BOTH, addons: `${BOTH.addons},kube-router` };
+    await restart(flags);
+    await until(`${RECEIPT}-kube-router`, ({ data }) => data);
+    assert.match(argsIn(await get(path)), /--run-router=false .*=10.96.0.0\/16 --enable-ipv4=true --enable-ipv6=false/);
+    await restart({ ...flags, 'service-cluster-ip-range': '10.96.0.0/16,fd01::/112' });
+    await until(path, (body) => argsIn(body).endsWith('fd01::/112 --enable-ipv4=true --enable-ipv6=true'));
+    assert.doesNotMatch(argsIn(await get(path)), /ipv6=false/);
+  });
+
   it("follow changed settings, and keep the user's edits and deletions", async () => {
     await patch(DNS, { spec: { replicas: 5 } });
     await patch(`${CORE}/configmaps/kube-proxy`, { data: { 'config.conf': 'clusterCIDR: x\nmode: nftables' } });

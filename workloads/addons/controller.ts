@@ -10,9 +10,15 @@ import { type Addon, isManaged, NAMESPACE, type Part } from './addon.ts';
 import { coreDns } from './coredns.ts';
 import { flannel } from './flannel.ts';
 import { kubeProxy } from './kube-proxy.ts';
+import { kubeRouter } from './kube-router.ts';
 import { ADDONS, type AddonName, type AddonSettings } from './settings.ts';
 
-const DEFINITIONS: Readonly<Record<AddonName, Addon>> = { coredns: coreDns, 'kube-proxy': kubeProxy, flannel };
+const DEFINITIONS: Readonly<Record<AddonName, Addon>> = {
+  coredns: coreDns,
+  'kube-proxy': kubeProxy,
+  flannel,
+  'kube-router': kubeRouter,
+};
 
 /**
  * The ConfigMap with the inputs that were last applied. It is empty during installation and removal, so that the next

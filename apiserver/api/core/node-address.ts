@@ -6,7 +6,7 @@ import type { Node } from './node.ts';
 
 /** The address types of a Node, in order of preference. Source: kube-apiserver --kubelet-preferred-address-types. */
 export const ADDRESS_TYPES: readonly string[] = ['Hostname', 'InternalDNS', 'InternalIP', 'ExternalDNS', 'ExternalIP'];
-const KUBELET_PORT = 10250;
+export const KUBELET_PORT = 10250;
 
 /**
  * Returns the address of a node's kubelet. Errors: ApiError 404 if the Node does not exist, 400 if it is simulated, 500
@@ -29,7 +29,7 @@ export async function kubeletOf(
   }
   const port = daemonEndpoints.kubeletEndpoint.Port || KUBELET_PORT;
   const translatesWebSockets = declaredFeatures.includes('ExtendWebSocketsToKubelet');
-  return { server: 'kubelet', scheme: 'https', host, port: String(port), translatesWebSockets };
+  return { server: 'kubelet', nodeName, scheme: 'https', host, port: String(port), translatesWebSockets };
 }
 
 /** For a missing Node, kube-apiserver names the requested resource. */

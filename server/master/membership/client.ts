@@ -64,6 +64,12 @@ export async function isOldMaster(host: Pick<Host, 'send'>, url: string): Promis
   return greeting !== undefined && isOld(greeting, get);
 }
 
+/** Returns the version that a master reports; undefined if it does not respond, or is of release 0.7.0 or older. */
+export async function readMasterVersion(host: Pick<Host, 'send'>, url: string): Promise<string | undefined> {
+  const response = await getUnverified(host, url + GREETING_PATH).catch(() => undefined);
+  return response?.status === 200 ? readGreeting(response.text)?.version : undefined;
+}
+
 /** Release 0.7.0 reports no version, but is the first to serve `PAUSE_PATH`. */
 async function isOld(
   { version }: Pick<Greeting, 'version'>,

@@ -53,19 +53,32 @@ export function parsePresharedToken(
   return { id: keys.slice(0, 8), secret: keys.slice(8, 40), proofKey: keys.slice(40) };
 }
 
-/** Makes the cluster accept a token, unless it was deleted. `sealKey` is that of `pki/`. Errors: StoreError. */
+interface Registration {
+  readonly token: PresharedToken;
+  /** That of `pki/`. */
+  readonly sealKey: string;
+  /** The expiry of a new token. NEVER_MS also applies to a known one. */
+  readonly expiresMs: number;
+  /** Whether a known token gets that expiry too, as the masters of a restored cluster need. */
+  readonly renews?: boolean;
+}
+
+/** Makes the cluster accept a token, unless it was deleted. Errors: StoreError. */
 export async function registerToken(
   kv: KvClient,
-  { token, sealKey }: { readonly token: PresharedToken; readonly sealKey: string },
+  { token, sealKey, expiresMs, renews = false }: Registration,
 ): Promise<'added' | 'known' | 'deleted'> {
   const { id, secret, proofKey } = token;
   const found = await readToken(kv, id);
-  if (openProofKey(found, sealKey) === proofKey) return 'known';
+  const isLasting = expiresMs === NEVER_MS;
+  const changes = isLasting ? found?.isLasting !== true : renews;
+  if (openProofKey(found, sealKey) === proofKey && !changes) return 'known';
   const stored: StoredToken = {
     id,
     secretHash: hash('sha256', secret),
-    expiresMs: NEVER_MS,
+    expiresMs,
     sealedProofKey: seal(proofKey, sealKey),
+    ...(isLasting && { isLasting }),
   };
   // A restored store may have the token, sealed with another key.
   const when = [

@@ -62,7 +62,7 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
       return await work();
     } catch (error) {
       host.logger.warn({ err: error }, 'cannot serve a joining master');
-      return { code: 503, message: 'this master cannot read the store; the cluster may have no quorum' };
+      return { code: 503, message: NO_STORE };
     } finally {
       underWay--;
     }
@@ -78,13 +78,19 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
     if (request.url === JOIN_PATH && request.method === 'POST') return serve(request, audit);
     if (request.url === DISCOVERY_PATH && request.method === 'GET')
       return bounded(() => discover(host, request)).then(({ code, message }) => textReply(code, message));
-    if (request.url === PAUSE_PATH && request.method === 'GET')
-      return bounded(() => readPause(host.kv, { timeoutMs: MASTER_LIMITS.discoveryReadMs })).then((found) =>
-        typeof found === 'boolean' ? json({ isPaused: found }) : textReply(found.code, found.message),
-      );
+    if (request.url === PAUSE_PATH && request.method === 'GET') return reportPause(host, request);
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
     return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.clock.wallMs(), version: VERSION }));
   };
+}
+
+/** Reports to a node's update whether the controllers are paused. It takes no slot of the joins. */
+async function reportPause({ kv }: JoinHost, { clientCertificate, badCertificate }: ApiRequest): Promise<Reply> {
+  if (clientCertificate === undefined || badCertificate) return textReply(401, 'a client certificate is required');
+  return readPause(kv, { timeoutMs: MASTER_LIMITS.discoveryReadMs }).then(
+    (isPaused) => json({ isPaused }),
+    () => textReply(503, NO_STORE),
+  );
 }
 
 async function discover({ kv, authorities }: JoinHost, { headers }: ApiRequest): Promise<Message> {
@@ -158,6 +164,7 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
   };
 }
 
+const NO_STORE = 'this master cannot read the store; the cluster may have no quorum';
 const NEW_TOKEN = 'run keelson token create on a master to get a new one';
 
 const json = (body: Greeting | JoinGrant | PauseReport): Reply =>

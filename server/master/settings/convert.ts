@@ -13,6 +13,7 @@ import type { Host } from '../../host/host.ts';
 import { readRecordedRelease, type StoreReader } from '../../store-defaults.ts';
 import { defaultShared } from '../state/derived-settings.ts';
 import { type MasterMachine, type MasterRecord, pathsOf } from '../state/directory.ts';
+import { OWN_CA } from '../state/settings/kubelet-ca.ts';
 import { RELEASE_FLAG, requireRelease, withoutRelease, withRelease } from '../state/settings/release.ts';
 import { withoutRetired } from '../state/settings/retired.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
@@ -31,9 +32,6 @@ import { SETTINGS_LIMITS } from './limits.ts';
 
 /** The EncryptionConfiguration that a master's API server runs with. */
 export const ENCRYPTION_FILE = 'encryption.json';
-
-/** Each master uses its own copy of the cluster's CA to verify kubelets, so that the value follows a rotation. */
-const OWN_CA = { name: 'kubelet-certificate-authority', value: 'pki/ca.crt' } as const;
 
 /** Returns a setting's value for the cluster, or null for the default. Errors: UsageError. */
 export function captureValue(settings: Settings, name: SettingName): Value | null {

@@ -103,6 +103,7 @@ const RULES: Readonly<Record<NameIn<GuardedTopic>, Rule | 'harmless' | 'keys'>> 
   'flannel-image': 'harmless',
   'flannel-cni-plugin-image': 'harmless',
   'kube-proxy-image': 'harmless',
+  'kube-router-image': 'harmless',
 };
 
 function itemsOf(values: Values, name: string): Items {

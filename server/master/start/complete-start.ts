@@ -12,7 +12,7 @@ import { familyMismatch } from '../state/ip-families.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { type Master, updateRecord } from '../state/master.ts';
-import { createToken, joinCommand, tokenText } from '../state/token.ts';
+import { createToken, joinCommand, NEVER_MS, tokenText } from '../state/token.ts';
 import { adoptPeerUrl, publishMove } from './move.ts';
 
 /** Completes a founding or a move, and returns the text that the master is ready. */
@@ -54,7 +54,9 @@ export async function completeStart(
       warn('cannot update the address in cluster-info; the next start tries again'),
     );
   if (preshared !== undefined)
-    await registerOwnToken(master, kv, preshared).catch(warn('cannot register the token; the next start tries again'));
+    await registerOwnToken(master, kv, { token: preshared, renews: record.state === 'founding' }).catch(
+      warn('cannot register the token; the next start tries again'),
+    );
   const mismatch = familyMismatch(settings, record);
   if (mismatch !== undefined) logger.warn({}, mismatch);
   return paragraphs.join('\n\n');
@@ -74,13 +76,23 @@ async function describeJoining(master: Master, kv: KvClient): Promise<readonly s
   ];
 }
 
-async function registerOwnToken(master: Master, kv: KvClient, token: PresharedToken): Promise<void> {
+async function registerOwnToken(
+  master: Master,
+  kv: KvClient,
+  { token, renews }: { readonly token: PresharedToken; readonly renews: boolean },
+): Promise<void> {
   const sealKey = readAuthorities(master.machine)['seal.key'];
-  const outcome = await waitFor(storeRetries(master.machine.clock), () => registerToken(kv, { token, sealKey }));
+  const { clock } = master.machine;
+  const isLasting = master.settings.get('token-never-expires');
+  const expiresMs = isLasting ? NEVER_MS : Math.floor(clock.wallMs()) + MASTER_LIMITS.tokenTtlMs;
+  const outcome = await waitFor(storeRetries(clock), () => registerToken(kv, { token, sealKey, expiresMs, renews }));
   if (outcome === 'added') await auditToken(master, token.id);
   if (outcome !== 'deleted') return;
-  const remedy = 'replace it with one from keelson token generate';
-  master.logger.warn({ tokenId: token.id }, `the configured token was deleted, and admits no master; ${remedy}`);
+  const remedy = 'before another one joins, replace it with one from keelson token generate';
+  master.logger.warn(
+    { tokenId: token.id },
+    `the configured token has expired or was deleted, and admits no master; ${remedy}`,
+  );
 }
 
 const auditToken = (master: Master, id: string): Promise<void> =>

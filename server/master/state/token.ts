@@ -26,6 +26,8 @@ export interface StoredToken {
   readonly caHash?: string;
   /** Only in pre-shared tokens. It is sealed, so that a snapshot of the store does not suffice to pose as a master. */
   readonly sealedProofKey?: string;
+  /** Set if the user has asked for a token without expiry. Release 0.7.0 gave every pre-shared token none. */
+  readonly isLasting?: true;
 }
 
 /** The expiry of a token that does not expire. It is a valid date, so that readers need no special case. */

@@ -16,6 +16,7 @@ const WORKLOADS: Readonly<Record<AddonName, Record<'namespace' | 'path' | 'selec
   coredns: { namespace: 'kube-system', path: 'deployments/coredns', selector: 'k8s-app=kube-dns' },
   'kube-proxy': { namespace: 'kube-system', path: 'daemonsets/kube-proxy', selector: 'k8s-app=kube-proxy' },
   flannel: { namespace: 'kube-flannel', path: 'daemonsets/kube-flannel-ds', selector: 'app=flannel' },
+  'kube-router': { namespace: 'kube-system', path: 'daemonsets/kube-router', selector: 'k8s-app=kube-router' },
 };
 
 interface Context {

@@ -2,7 +2,7 @@
 
 import { shell } from '../../../base/shell-word.ts';
 
-const COMMAND = /(?<=\b[Rr]un (?:sudo )?)keelson (?:'[^'\n]*'|\\'|[^,;()\n])+?(?=[,;)]| \(|\.?$|\. )/gm;
+const COMMAND = /(?<=\b[Rr]un (?:sudo )?)keelson (?:'[^'\n]*'|\\'|,(?=\w)|[^,;()\n])+?(?=,(?!\w)|[;)]| \(|\.?$|\. )/gm;
 
 /** The commands that take --endpoints in place of a master's directory. */
 const CONNECTS = /^keelson (?:status|check-store|cluster remove)\b/;
@@ -20,7 +20,7 @@ export const commandsIn = (text: string): readonly string[] => text.match(COMMAN
 /** Adds to each advised command the flags that select the cluster. */
 export function completeCommands(text: string, { dataDir, connection = [] }: Selection): string {
   return text.replace(COMMAND, (command) => {
-    if (command.includes(' --data-dir ')) return command;
+    if (command.includes(' --data-dir ') || command.startsWith('keelson setup ')) return command;
     const flags = dataDir !== undefined ? ['--data-dir', dataDir] : CONNECTS.test(command) ? connection : [];
     return flags.length === 0 ? command : `${command} ${shell`${flags}`}`;
   });

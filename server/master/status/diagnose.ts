@@ -9,10 +9,13 @@ import { diagnoseBackup } from './backup.ts';
 import { diagnoseConflict, hasConflict } from './conflict.ts';
 import { diagnoseExtensions } from './extensions.ts';
 import { diagnoseKeys } from './keys.ts';
+import { diagnoseKubelets } from './kubelets.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { diagnoseNodes, noteNodes } from './nodes.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
+import { diagnosePolicies } from './policies.ts';
 import { PROBLEMS, type Problem, problemOf, type Remedy } from './problems.ts';
+import { diagnoseTokens } from './tokens.ts';
 
 /** Returns the problems of a cluster, those of the store first. It returns none only if no check has failed. */
 export const findProblems = (cluster: Observation, nowMs: number, selection: Selection = {}): readonly Problem[] =>
@@ -41,6 +44,9 @@ function diagnose(cluster: Observation, nowMs: number): readonly Problem[] {
     ...diagnoseExtensions(cluster),
     ...diagnoseNodes(cluster.nodes),
     ...diagnoseAddons(cluster.addons),
+    ...diagnoseKubelets(cluster.kubelets),
+    ...diagnosePolicies(cluster.unenforcedPolicies),
+    ...diagnoseTokens(cluster.unlimitedTokens),
   ];
   // A failed check without a remedy of its own is usually the consequence of another problem.
   const failed = cluster.notChecked

@@ -21,6 +21,7 @@ import { stepOf } from '../state/keys/rotation.ts';
 import { readRejectedKeys } from '../state/kms.ts';
 import { locateApiServers, readRegistrations, registrationOf } from '../state/registration.ts';
 import { releaseStateOf } from '../state/settings/release.ts';
+import type { Values } from '../state/settings/values.ts';
 import { observeApiServer, readRejectedBalancer } from './api-servers.ts';
 import { findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
@@ -36,10 +37,13 @@ import {
   type Observation,
   type OtherStoreStatus,
 } from './observation.ts';
+import { findUnlimitedTokens } from './tokens.ts';
 
 /** A cluster, with what a data directory on this machine says about it. */
 export interface StatusTarget extends StoreTarget {
   readonly master?: MasterRecord;
+  /** That master's copy of the cluster's settings. */
+  readonly settings?: Values | undefined;
   /** The API servers of `keelson up`. */
   readonly apiServers?: readonly string[];
   /** Without it, probes are anonymous and do not verify certificates; they send nothing secret. */
@@ -174,7 +178,7 @@ async function observeControlPlane(
   target: StatusTarget,
   { listed, notChecked, read }: Survey,
 ): Promise<Partial<Observation>> {
-  const { host, master, timeoutMs, apiAccess: access = { isInsecure: true } } = target;
+  const { host, master, settings, timeoutMs, apiAccess: access = { isInsecure: true } } = target;
   const registrations = new Map(await read('the list of API servers', readRegistrations));
   if (master !== undefined) registrations.set(master.peerUrl, registrationOf(master));
   const { servers: ofMasters, unknown } = locateApiServers(listed, registrations);
@@ -188,14 +192,16 @@ async function observeControlPlane(
   const hasMasters = servers === ofMasters;
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
-  const [apiServers, controllers, routes = [], state, generations, rejectedKeys = []] = await Promise.all([
-    Promise.all(servers.map((server) => observeApiServer(server, { host, access, timeoutMs, notChecked }))),
-    read('controllers', (kv, call) => readControllers(kv, prefix, call)),
-    read('routes to Pods', readRouteReports),
-    hasMasters ? read('rollouts', (kv, call) => readCluster(kv, { ...call, serializable: true })) : undefined,
-    hasMasters ? read('generations', readGenerations) : undefined,
-    hasMasters ? read('the keys of the KMS', readRejectedKeys) : undefined,
-  ]);
+  const [apiServers, controllers, routes = [], state, generations, rejectedKeys = [], unlimitedTokens = []] =
+    await Promise.all([
+      Promise.all(servers.map((server) => observeApiServer(server, { host, access, timeoutMs, notChecked }))),
+      read('controllers', (kv, call) => readControllers(kv, prefix, call)),
+      read('routes to Pods', readRouteReports),
+      hasMasters ? read('rollouts', (kv, call) => readCluster(kv, { ...call, serializable: true })) : undefined,
+      hasMasters ? read('generations', readGenerations) : undefined,
+      hasMasters ? read('the keys of the KMS', readRejectedKeys) : undefined,
+      hasMasters ? read('join tokens', findUnlimitedTokens) : undefined,
+    ]);
   if (state?.settings.record?.hasUnchecked) notChecked.push(UNCHECKED_ARCHIVE);
   const url = apiServers.find(({ ready }) => ready)?.url;
   const release = state && releaseStateOf(state.settings.record).current;
@@ -203,7 +209,7 @@ async function observeControlPlane(
     state && url && (await read("kube-proxy's address", () => readRejectedBalancer(url, { host, access, timeoutMs })));
   return {
     apiServers,
-    ...(await observeObjects(url, { host, access, timeoutMs, release, notChecked })),
+    ...(await observeObjects(url, { host, access, timeoutMs, release, settings, notChecked })),
     ...(rejectedBalancer ? { rejectedBalancer } : {}),
     controllers: controllers && nameServers(controllers, apiServers),
     ...(routes.length > 0 && {
@@ -213,6 +219,7 @@ async function observeControlPlane(
     }),
     ...(state && describeRollouts(state)),
     ...generations,
+    ...(unlimitedTokens.length > 0 && { unlimitedTokens }),
     ...(rejectedKeys.length > 0 && { rejectedKeys }),
   };
 }

@@ -25,6 +25,8 @@ export const STATUS_LIMITS = {
   podStartMs: 60_000,
   /** The servers of webhooks that are probed at once. */
   webhookProbes: 16,
+  /** The kubelets whose certificates are probed at once. */
+  kubeletProbes: 32,
   maxMetricsBytes: 8 * 1024 * 1024,
   maxReasonChars: 200,
 } as const;

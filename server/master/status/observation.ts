@@ -6,6 +6,7 @@ import type { Shortage } from '../../../base/usage-report.ts';
 import type { AddonName } from '../../../workloads/addons/settings.ts';
 import type { RecordedStore } from '../../apiserver/store-record.ts';
 import type { NodeState } from '../../nodes/node-state.ts';
+import type { Risk } from '../../nodes/risks.ts';
 import type { ProofRecord } from '../backup/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
 import type { Step } from '../state/adoption.ts';
@@ -37,6 +38,11 @@ export interface Observation {
   readonly addons?: readonly AddonStatus[] | undefined;
   readonly blockingWebhooks?: readonly BlockingWebhook[] | undefined;
   readonly unavailableApis?: readonly UnavailableApi[] | undefined;
+  /** Only in a cluster of `keelson setup` that has not chosen another CA for its kubelets. */
+  readonly kubelets?: KubeletsStatus | undefined;
+  readonly unenforcedPolicies?: UnenforcedPolicies | undefined;
+  /** The IDs of the masters' tokens that an older release has registered without expiry. Absent if there are none. */
+  readonly unlimitedTokens?: readonly string[];
   /** Services of webhooks and aggregated APIs that an API server cannot reach. Absent if there are none. */
   readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
@@ -72,8 +78,26 @@ export interface NodesStatus {
   readonly notReady: readonly Pick<NodeState, 'name' | 'health' | 'isCordoned'>[];
   /** The machines that need `keelson setup update`. */
   readonly outdated: readonly { readonly name: string; readonly reason: string }[];
+  /** The nodes that have a risk which the user has not accepted. Absent if there are none. */
+  readonly risks?: readonly { readonly name: string; readonly risk: Risk }[];
   /** Why no node accepts ordinary Pods. */
   readonly unschedulable?: string | undefined;
+}
+
+export interface KubeletsStatus {
+  /** Whether the API servers verify them. */
+  readonly areVerified: boolean;
+  /** The nodes whose serving certificate fails the verification. */
+  readonly invalid: readonly string[];
+  /** The nodes that are down, unreachable or new, or for which no time was left. */
+  readonly unknown: readonly string[];
+}
+
+export interface UnenforcedPolicies {
+  /** The cluster's setting. */
+  readonly addons: readonly string[];
+  /** A DaemonSet that should enforce them, as `namespace/name`. */
+  readonly enforcer?: string | undefined;
 }
 
 /** An installed add-on, with the numbers of its Pods. */

@@ -128,6 +128,19 @@ export const PROBLEMS = {
     remedy: 'start those machines, and read journalctl -u kubelet on them; for the likely cause, run keelson check',
   },
   'addon-failing': { alert: undefined, remedy: 'run keelson check' },
+  // Nor of these, which describe the configuration.
+  'kubelets-unverified': { alert: undefined, remedy: 'follow docs/security/kubelets.md' },
+  'kubelet-certificate': {
+    alert: undefined,
+    remedy:
+      'on each of those machines, run sudo keelson setup update --install=false; for a request that stays pending, see kubectl describe csr',
+  },
+  'policies-unenforced': { alert: undefined, remedy: 'add kube-router to the setting addons' },
+  'node-unsafe': { alert: undefined, remedy: 'on each of those machines, run sudo keelson setup update' },
+  'token-unlimited': {
+    alert: undefined,
+    remedy: 'delete it, or start a master that has it with --token-never-expires',
+  },
   'webhook-blocking': { alert: 'ApiServerErrors', remedy: 'start or repair its server' },
   'api-unavailable': { alert: 'ApiServerErrors', remedy: 'start its Pods' },
   'kms-unavailable': {

@@ -17,12 +17,13 @@ import { isCritical } from '../../nodes/pod-state.ts';
 import { MASTER } from '../join-commands.ts';
 import { CONTROL_PLANE } from '../kubelet.ts';
 import { SETUP_LIMITS } from '../limits.ts';
+import { ownerKindOf } from '../losses.ts';
 import type { Print, SetupState } from '../model.ts';
 import { connect, connectAsKubelet } from '../node-api.ts';
 import { NODE } from '../places.ts';
 import { succeeds } from '../program.ts';
 import { printedWait } from '../wait.ts';
-import { evict, ownerKindOf } from './drain.ts';
+import { evict } from './drain.ts';
 
 const APPS = '/apis/apps/v1/namespaces';
 const KUBE_PROXY = `${APPS}/kube-system/daemonsets/kube-proxy`;
@@ -30,6 +31,7 @@ const WORKLOADS = [
   KUBE_PROXY,
   `${APPS}/kube-system/deployments/coredns`,
   `${APPS}/kube-flannel/daemonsets/kube-flannel-ds`,
+  `${APPS}/kube-system/daemonsets/kube-router`,
 ];
 
 /** Gives a default kube-proxy the newest known patch, if this master can pull it: the nodes may have no registry. */

@@ -17,7 +17,9 @@ import { SETUP_LIMITS } from '../limits.ts';
 import type { PackageFile, Print, Setup, SetupState } from '../model.ts';
 import { BALANCER, DATA_DIRECTORY } from '../places.ts';
 import { readSecret } from '../request.ts';
+import { lacksServingCertificate, offerServingCertificates, renewServingCertificate } from '../serving.ts';
 import { apiUrlsOf } from '../survey.ts';
+import { MASTER_RETRIES } from '../wait.ts';
 import { restartForAddress, restartForCa } from './addons.ts';
 import { inspectCredentials, renewCredentials } from './credentials.ts';
 import { decideMove, type Move, withAddresses } from './move.ts';
@@ -60,6 +62,7 @@ export async function update(given: Given, print: Print): Promise<number> {
     if (move.phase !== 'none' && !request.isDryRun) await finishMove(state, dependencies);
     // The node's update ends with a check, which would depend on machines that have yet to move.
     if (move.phase === 'files') return print(request.isDryRun ? DRY_RUN : `\n${request.name} uses the new addresses.`);
+    await updateServingCertificate(state, dependencies);
     await updateNode(state, dependencies);
     if (!request.isDryRun) print(`\n${request.name} is up to date, with Keelson ${VERSION}.`);
   });
@@ -167,6 +170,18 @@ async function updateCredentials(request: UpdateRequest, { ledger, print }: Depe
   await renewCredentials(request, found, print);
   await ledger.mark('kubelet', 'end');
   return true;
+}
+
+/** Gives the kubelet a serving certificate of the CA that signs, if the cluster offers one. */
+async function updateServingCertificate({ request, facts }: Updating, { ledger, print }: Dependencies): Promise<void> {
+  if (request.role === 'master' && !request.isDryRun)
+    await waitFor(MASTER_RETRIES, () => offerServingCertificates({ isUpdate: true }));
+  if (!(await waitFor(MASTER_RETRIES, () => lacksServingCertificate(facts)))) return;
+  print("Replacing the kubelet's serving certificate");
+  if (request.isDryRun) return;
+  await ledger.mark('kubelet', 'begin');
+  await renewServingCertificate(request.name, print);
+  await ledger.mark('kubelet', 'end');
 }
 
 /** Restarts the Pods that use the old address, and records the end of the move, unless the controllers are paused. */

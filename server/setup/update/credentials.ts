@@ -1,19 +1,16 @@
 /** Gives the kubelet the cluster's current CAs, and a certificate of the one that signs. */
 
-import { rename, rm, symlink } from 'node:fs/promises';
 import { messageOf } from '../../../base/error-message.ts';
 import { pemBlocks } from '../../../base/pem.ts';
 import { createFailure } from '../../../config/usage-error.ts';
-import { createRequest } from '../../../pki/certificate.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
 import { nodeHost } from '../../host/node.ts';
-import { pending, waitFor } from '../../host/wait.ts';
 import { mastersTrust } from '../../master/membership/client.ts';
 import { GREETING_PATH, type Greeting } from '../../master/membership/protocol.ts';
 import { readAuthorities } from '../../master/state/keys/authorities.ts';
 import { createNodeToken, MASTER } from '../join-commands.ts';
+import { installCertificate, requestCertificate } from '../kubelet-certificate.ts';
 import { editFile, writeAtomically } from '../ledger.ts';
-import { SETUP_LIMITS } from '../limits.ts';
 import type { Print } from '../model.ts';
 import { connect, connectAsKubelet, type NodeApi } from '../node-api.ts';
 import { BALANCER, NODE } from '../places.ts';
@@ -21,10 +18,8 @@ import { execute } from '../program.ts';
 import { readIfAny } from '../read.ts';
 import { findTokensCluster } from '../survey.ts';
 import { rejectToken } from '../token.ts';
-import { printedWait } from '../wait.ts';
 import type { UpdateRequest } from './request.ts';
 
-const REQUESTS = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
 const NEEDS_TOKEN = "add --token-file with a worker's token from sudo keelson setup join-commands";
 
 /** The state of the kubelet's credentials. */
@@ -51,7 +46,7 @@ export async function renewCredentials(request: UpdateRequest, found: Credential
   const { caPem, certificate } = found;
   if (certificate !== 'current') {
     const api = certificate === 'rejected' ? await connectWithToken(request, caPem) : connectAsKubelet(caPem);
-    await installCertificate(await requestCertificate(api, request.name, print));
+    await installCertificate(NODE.certificate, await requestCertificate(api, request, print));
   }
   await editFile({ path: NODE.kubeconfig, pattern: /(?<=certificate-authority-data: )\S+/, text: btoa(caPem) });
   await writeAtomically({ path: NODE.ca, text: caPem, mode: 0o644 });
@@ -81,36 +76,4 @@ async function connectWithToken({ role, update }: UpdateRequest, caPem: string):
   const api = connect({ ...mastersTrust(caPem), token: `${token.id}.${token.secret}` });
   if ((await api.send('GET', '/api')).status === 401) throw rejectToken('is wrong, has expired or was deleted');
   return api;
-}
-
-/** Returns a certificate with its key, as the kubelet would request and store it. */
-async function requestCertificate(api: NodeApi, name: string, print: Print): Promise<string> {
-  const { requestPem, keyPem } = createRequest({ commonName: `system:node:${name}`, organizations: ['system:nodes'] });
-  const spec = {
-    request: btoa(requestPem),
-    signerName: 'kubernetes.io/kube-apiserver-client-kubelet',
-    usages: ['digital signature', 'client auth'],
-  };
-  type Created = { readonly metadata: { readonly name: string }; readonly status?: { readonly certificate?: string } };
-  const created = await api.call<Created>('POST', REQUESTS, { metadata: { generateName: 'csr-' }, spec });
-  let issued = '';
-  const advice = 'see kubectl get csr, and resume paused controllers';
-  await waitFor(printedWait(print, SETUP_LIMITS.certificateMs, advice), async () => {
-    issued = (await api.read<Created>(`${REQUESTS}/${created?.metadata.name}`))?.status?.certificate ?? '';
-    return issued === '' ? pending('the certificate') : undefined;
-  });
-  return atob(issued) + keyPem;
-}
-
-/**
- * Stores the kubelet's certificate, and points the link of the current one at it. The kubelet renews its certificate
- * only if that is a link.
- */
-async function installCertificate(text: string): Promise<void> {
-  const path = NODE.certificate.replace('current', String(Date.now()));
-  const link = `${NODE.certificate}~`;
-  await writeAtomically({ path, text, mode: 0o600 });
-  await rm(link, { force: true });
-  await symlink(path, link);
-  await rename(link, NODE.certificate);
 }

@@ -10,20 +10,25 @@ import { pending, waitFor } from '../../host/wait.ts';
 import { NOT_FOUND } from '../../master/state/admin-api.ts';
 import { podName } from '../../nodes/pod-state.ts';
 import { interruptibly } from '../../process/signals.ts';
+import { findPodLosses, ownerKindOf } from '../losses.ts';
 import type { Print } from '../model.ts';
 import { messageIn, type NodeApi } from '../node-api.ts';
 import { printedWait } from '../wait.ts';
-
-/** Returns the kind of the controller that would replace a Pod. */
-export const ownerKindOf = ({ metadata }: Pod): string | undefined =>
-  metadata.ownerReferences?.find(({ controller }) => controller)?.kind;
 
 /** Reports whether a drain evicts a Pod. The others could not return elsewhere, and survive the restarts. */
 export const isMovable = (pod: Pod): boolean =>
   !hasEnded(pod) && ![undefined, 'DaemonSet', 'Node'].includes(ownerKindOf(pod));
 
+interface DrainOptions {
+  readonly print: Print;
+  readonly timeoutMs: number;
+  readonly allowsDataLoss: boolean;
+  /** The UIDs of the Pods that may lose data without that flag. */
+  readonly acceptedPods?: readonly string[] | undefined;
+}
+
 /** Evicts the node's Pods as their budgets allow. If that fails, the node takes Pods again. Errors: ExitError. */
-export async function drain(api: NodeApi, name: string, wait: { print: Print; timeoutMs: number }): Promise<void> {
+export async function drain(api: NodeApi, name: string, wait: DrainOptions): Promise<void> {
   const path = `/api/v1/nodes/${name}`;
   const node = await api.read<Node>(path);
   if (node === undefined) throw createFailure(`the cluster has no node ${name}; restart the kubelet to register it`);
@@ -32,7 +37,9 @@ export async function drain(api: NodeApi, name: string, wait: { print: Print; ti
   await interruptibly(createFailure('the drain was interrupted'), async (signal) => {
     try {
       if (wasInService) await api.call('PATCH', path, cordon);
-      await evictAll(api, await readPodsOn(api.read, name), { ...wait, name, signal });
+      const pods = await readPodsOn(api.read, name);
+      assertAccepted(pods, wait);
+      await evictAll(api, pods, { ...wait, name, signal });
       signal.throwIfAborted();
     } catch (error) {
       if (wasInService) await uncordon(api, name).catch(() => wait.print(`  ${name} stays cordoned`));
@@ -42,6 +49,13 @@ export async function drain(api: NodeApi, name: string, wait: { print: Print; ti
       throw error;
     }
   });
+}
+
+/** Fails if a Pod that would lose data has arrived between the user's consent and the cordon. */
+function assertAccepted(pods: readonly Pod[], { allowsDataLoss, acceptedPods = [] }: DrainOptions): void {
+  const losses = findPodLosses(pods.filter((pod) => isMovable(pod) && !acceptedPods.includes(pod.metadata.uid ?? '')));
+  if (losses.length > 0 && !allowsDataLoss)
+    throw createFailure(`${losses.join('; ')}. No Pod was evicted; --allow-data-loss accepts the loss`);
 }
 
 async function evictAll(

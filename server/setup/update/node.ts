@@ -4,6 +4,7 @@ import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { RELEASES, type Release } from '../../../apiserver/scheme/releases.ts';
 import { versionIn } from '../../../base/semantic-version.ts';
+import { requireConsent } from '../../../config/consent.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import { listAll } from '../../../kube-client/list.ts';
 import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
@@ -16,6 +17,7 @@ import { warning } from '../findings.ts';
 import { inspectMachine } from '../inspect.ts';
 import { hasApt, sourceSteps } from '../install.ts';
 import { MASTER } from '../join-commands.ts';
+import { consentOf, findPodLosses } from '../losses.ts';
 import { MIB, reservedMibOf } from '../memory.ts';
 import { findMissingPackages, isManaged } from '../missing-packages.ts';
 import type { Choices, Plan, SetupState } from '../model.ts';
@@ -54,16 +56,23 @@ export async function updateNode(before: SetupState, dependencies: Dependencies)
   const kept = reserving(ledger.record.setup?.choices.reservedMib);
   const wanted = reserving(request.reservedMib ?? 'default');
   const wantedMib = reservedMibOf(wanted);
-  const pods = staying(await readPodsOn(connectAsKubelet().read, request.name), planNode(wanted, options));
-  const freeMib = facts.memoryBytes / MIB - EVICTION_MIB - requestedMibOf(pods);
+  const pods = await readPodsOn(connectAsKubelet().read, request.name);
+  const evicted = drains(planNode(wanted, options)) ? pods.filter(isMovable) : [];
+  const staying = pods.filter((pod) => !hasEnded(pod) && !evicted.includes(pod));
+  const freeMib = facts.memoryBytes / MIB - EVICTION_MIB - requestedMibOf(staying);
   const fits = wantedMib <= Math.max(freeMib, reservedMibOf(kept));
   const state = fits ? wanted : kept;
   const { stages, findings } = planNode(state, options);
   const text = `the node's Pods request too much to reserve ${wantedMib} MiB; drain it, and repeat this command`;
   const plan = { stages, findings: [...findings, ...warning('Mem', !fits, text)] };
-  if (!review(plan, { isDryRun: request.isDryRun, print, unchanged: 'the node was not changed' })) return;
+  const applies = review(plan, { isDryRun: request.isDryRun, print, unchanged: 'the node was not changed' });
+  const consent = consentOf('--allow-data-loss', request.update?.allowsDataLoss === true, request);
+  const unchanged = 'The node was not changed, and --drain=false keeps its Pods running';
+  await requireConsent({ ...consent, unchanged }, () => findPodLosses(evicted));
+  if (!applies) return;
+  const acceptedPods = evicted.flatMap(({ metadata }) => metadata.uid ?? []);
   // The flags are kept only if they have worked.
-  await apply(plan, { ledger, print, state });
+  await apply(plan, { ledger, print, state: { ...state, acceptedPods } });
   await ledger.amend({ cluster, choices: choicesOf(state) });
 }
 
@@ -104,10 +113,8 @@ async function hasOtherNode({ request: { name, role } }: SetupState): Promise<bo
   return nodes.some((node) => node.metadata.name !== name && acceptsAddons(nodeStateOf(node)));
 }
 
-function staying(pods: readonly Pod[], { stages }: Plan): readonly Pod[] {
-  const drains = stages.some(({ steps }) => steps.some((step) => step.type === 'task' && step.task === 'drain'));
-  return pods.filter((pod) => !hasEnded(pod) && !(drains && isMovable(pod)));
-}
+const drains = ({ stages }: Plan): boolean =>
+  stages.some(({ steps }) => steps.some((step) => step.type === 'task' && step.task === 'drain'));
 
 const requestedMibOf = (pods: readonly Pod[]): number =>
   pods.reduce((sum, pod) => sum + (heldRequestsOf(pod).get('memory') ?? 0), 0) / 1000 / MIB;

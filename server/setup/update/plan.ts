@@ -11,6 +11,7 @@ import { finalVersionOf, findMissingPackages, type MissingPackages } from '../mi
 import { type Finding, INSTALLABLE, type Plan, type SetupState, type Stage, type Step } from '../model.ts';
 import { FILES, LEARNED_SERVERS, NODE } from '../places.ts';
 import { checkResolver } from '../resolver.ts';
+import { checkRisks } from '../risks.ts';
 import { allowedStages, changedFiles, control, replacesAny, serviceSteps, systemSteps } from '../services.ts';
 import { begin, edit, end, isUnfinished, isWritable, run, task, when, write } from '../steps.ts';
 
@@ -135,6 +136,7 @@ function checkNode(state: SetupState, missing: MissingPackages): readonly Findin
     ...checkPrograms(state, missing),
     ...checkReservation(state),
     ...checkResolver(facts),
+    ...checkRisks(state),
     ...warning(
       'KubeletVersion',
       kubelet[1] < minorOf(cluster.release),

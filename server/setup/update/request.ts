@@ -31,6 +31,7 @@ export async function readUpdate(given: Given, earlier: Choices, read: RequestSo
       masters,
       token: flags.has('token-file') ? await readToken('worker', flags.get('token-file'), read) : undefined,
       drains: flags.get('drain'),
+      allowsDataLoss: flags.get('allow-data-loss'),
       awaitsMasters: flags.get('wait-for-masters'),
       timeoutMs: flags.get('timeout'),
     },

@@ -57,12 +57,19 @@ const mustWait = async ({ awaitsMasters }: Update): Promise<boolean> =>
     (await memberResponds(MASTER, [requireRecord(MASTER).clientUrl])));
 
 async function findDown(kv: KvClient): Promise<string | undefined> {
+  const [name] = await findUnreadyMasters(kv);
+  return name === undefined ? undefined : `the master ${name}, which is not ready`;
+}
+
+/** Returns the names of the other voting masters whose API server is not ready. Errors: StoreError. */
+export async function findUnreadyMasters(kv: KvClient): Promise<readonly string[]> {
   const { apiUrl, name: own } = requireRecord(MASTER);
   const { members } = await kv.memberList({ linearizable: false }, CALL);
+  const unready = [];
   for (const { name, clientURLs, isLearner } of members) {
     if (name === own || isLearner) continue;
     const [, url] = apiUrlsOf({ apiUrl, others: clientURLs });
-    if (url === undefined || !(await isApiReady(url))) return `the master ${name}, which is not ready`;
+    if (url === undefined || !(await isApiReady(url))) unready.push(name);
   }
-  return undefined;
+  return unready;
 }

@@ -62,6 +62,13 @@ test('one machine runs the sample application', async () => {
   await m1.type(`kubectl apply ${sample}; kubectl rollout status deployment/web; kubectl delete ${sample}`);
 });
 
+test('the API server verifies the kubelet, which gets a certificate only for itself', async () => {
+  assert.match(await m1.type('sudo keelson config get kubelet-certificate-authority'), /pki\/ca\.crt/);
+  assert.match(await m1.type('kubectl get csr'), /kubelet-serving +system:node:m1 .*Approved,Issued/);
+  await m1.type('curl -sS --noproxy "*" --cacert /etc/kubernetes/pki/ca.crt https://10.0.0.1:10250/healthz');
+  await eventually('health', () => m1.type('sudo keelson status --check'), WAIT);
+});
+
 test('missing programs are reported, and installed from a mirror', async () => {
   const mirror = startMirror(machines);
   const [version] = await Promise.all([mirror.addContainerd(), mirror.addKubernetes(), n1.type(UNINSTALL)]);
@@ -91,6 +98,8 @@ test('an update gives the nodes new credentials, and needs a token only after a 
   await Promise.all([m1.type(update), n1.type(`${update} --token-file -`, token)]);
   for (const machine of machines.all)
     assert.equal(machine.read('/etc/kubernetes/pki/ca.crt'), m1.read('/var/lib/keelson/pki/ca.crt'));
+  for (const { name } of machines.all)
+    await eventually('the kubelet', () => m1.type(`kubectl get --raw /api/v1/nodes/${name}/proxy/healthz`), WAIT);
 });
 
 test('a kubelet that finishes an interrupted join during the next setup stays joined', async () => {
@@ -108,8 +117,17 @@ test('an undo keeps the data, with which the master returns', async () => {
   // Like a sandbox that the kubelet has not finished, this container is unknown to kubeadm.
   await m1.type(`sudo ctr --namespace k8s.io run --detach --null-io --runc-binary /usr/libexec/runc-without-limits \\
     docker.io/library/busybox:1.37 unknown httpd -f`);
-  for (const machine of [n1, m1]) {
-    await machine.type('sudo keelson setup undo');
+  await m1.type(
+    `kubectl run bare --image busybox:1.37 --overrides '{"spec":{"nodeName":"n1","terminationGracePeriodSeconds":0}}' -- sleep 999`,
+  );
+  for (const [machine, flag] of [
+    [n1, '--allow-data-loss'],
+    [m1, '--allow-lockout'],
+  ] as const) {
+    const { code, stderr } = await machine.attempt('sudo keelson setup undo');
+    assert.match(stderr, new RegExp(`Nothing was changed; ${flag} accepts`));
+    assert.equal(code, 1);
+    await machine.type(`systemctl is-active kubelet; sudo keelson setup undo ${flag}`);
     assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns|httpd" || true'), '');
   }
   assert.deepEqual(await filesOn(m1), empty);

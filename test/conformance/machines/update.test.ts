@@ -89,6 +89,14 @@ test('a bad download and a disruption budget leave the worker in service', async
     assert.match((await n1.attempt(`${UPDATE} ${flags}`)).stderr, expected);
     assert.match(await m1.type(NODE), / Ready .* v1\.33\..*containerd:\/\/1\.6/);
   }
+  await m1.type(`kubectl create job work --image busybox:1.37 --dry-run=client -o json -- sleep 999 |
+    jq '.spec.template.spec += {nodeName: "n1", terminationGracePeriodSeconds: 0, volumes: [{name: "a", emptyDir: {}}]}' |
+    kubectl create -f -; kubectl wait --for=create pod -l job-name=work`);
+  assert.match(
+    (await n1.attempt(`${UPDATE} ${VERSIONS}`)).stderr,
+    /emptyDir volumes: default\/work-.*--allow-data-loss/,
+  );
+  await m1.type('kubectl delete job work --cascade=foreground');
   const interrupt = `${UPDATE} ${VERSIONS} > log & until grep -q 'the eviction of' log; do sleep 1; done
     sudo kill $(pgrep -P $!); wait $!`;
   assert.match((await n1.attempt(interrupt)).stderr, /the drain was interrupted/);
@@ -106,6 +114,17 @@ test('the worker is drained, and gets a new kubelet, containerd and runc', async
   assert.ok((await n1.type('sudo runc --version')).includes(runc));
   assert.equal(await n1.type('apt-mark showhold'), 'kubeadm\nkubectl\nkubelet\n');
   await m1.type('kubectl delete daemonset client; sudo keelson check --nodes n1');
+});
+
+test('the advice of the status turns the verification of kubelets on, and their logs keep working', async () => {
+  const before = await m1.attempt('sudo keelson status --check');
+  assert.match(before.stdout, /do not verify the kubelets.*m1, m2, run sudo keelson setup update --install=false/s);
+  assert.equal(before.code, 1);
+  await Promise.all([m1, m2].map((master) => master.type(`${UPDATE} --install=false`)));
+  const advice = async () =>
+    /have their certificates, so run (sudo .*)/.exec((await m1.attempt('sudo keelson status')).stdout)?.[1];
+  await m1.type(await eventually('the last step', advice, WAIT));
+  for (const { name } of machines.all) await m1.type(`kubectl get --raw /api/v1/nodes/${name}/proxy/healthz`);
   assert.doesNotMatch(await eventually('health', () => m1.type('sudo keelson status --check'), WAIT), /setup update/);
 });
 
