@@ -47,7 +47,7 @@ export function* diagnosePolicies(found: UnenforcedPolicies | undefined): Iterab
 function remedyOf({ addons, enforcer }: UnenforcedPolicies): string {
   if (enforcer !== undefined) return `get the DaemonSet ${enforcer} running on all nodes`;
   if (addons.includes('kube-router'))
-    return 'to install the add-on again, run kubectl delete --namespace kube-system configmap keelson-addon-kube-router';
+    return 'run kubectl delete --namespace kube-system configmap keelson-addon-kube-router, which installs the add-on again';
   const value = `addons=${[...addons.filter((name) => name !== 'none'), 'kube-router'].join()}`;
   return `review them, because they take effect at once, and run ${shell`sudo keelson config set ${value}`}; if another DaemonSet enforces them, give it the label ${LABEL}=true`;
 }

@@ -122,9 +122,10 @@ test('the advice of the status turns the verification of kubelets on, and their 
   assert.equal(before.code, 1);
   await Promise.all([m1, m2].map((master) => master.type(`${UPDATE} --install=false`)));
   const advice = async () =>
-    /have their certificates, so run (sudo .*)/.exec((await m1.attempt('sudo keelson status')).stdout)?.[1];
+    /have their certificates, so run (sudo .*) \(/.exec((await m1.attempt('sudo keelson status')).stdout)?.[1];
   await m1.type(await eventually('the last step', advice, WAIT));
-  for (const { name } of machines.all) await m1.type(`kubectl get --raw /api/v1/nodes/${name}/proxy/healthz`);
+  for (const { name } of machines.all)
+    await eventually('the kubelet', () => m1.type(`kubectl get --raw /api/v1/nodes/${name}/proxy/healthz`), WAIT);
   assert.doesNotMatch(await eventually('health', () => m1.type('sudo keelson status --check'), WAIT), /setup update/);
 });
 
