@@ -72,3 +72,9 @@ export async function linkPrograms(folder: string): Promise<string> {
   for (const [name, path] of Object.entries(PROGRAMS)) await symlink(path ?? '', join(programs, name));
   return programs;
 }
+
+/** Adds the flag that stands in for the answer to a command's question, because a test has no terminal. */
+export const withConsent = (command: string): string =>
+  command
+    .replace(/keelson cluster (?:recover|resume)/, '$& --allow-data-loss')
+    .replace('keelson certs rotate --ca --finish', '$& --allow-lockout');

@@ -4,16 +4,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Machine, WAIT } from '../kit/masters.ts';
 import type { Running } from '../kit/process.ts';
-import { assertAsShown, readManual, type Step, stepsOf } from './doc-steps.ts';
+import { assertAsShown, readManual, type Step, stepsOf, withConsent } from './doc-steps.ts';
 
 const CONFIG = 'config.yaml';
-
-/** A test has no terminal, so these flags stand in for the reader's answer. */
-const CONSENTS = {
-  'keelson cluster recover': 'keelson cluster recover --allow-data-loss',
-  'keelson cluster resume': 'keelson cluster resume --allow-data-loss',
-  'rotate --ca --finish': 'rotate --ca --finish --allow-lockout',
-};
 
 /** What a reader does differently from the page. */
 export interface Choices {
@@ -157,11 +150,10 @@ export class ManualReader {
     };
     return Object.entries({
       ...replace,
-      ...CONSENTS,
       ...(this.#standsIn && command.startsWith('sudo ') && unit),
       '10.0.0.': '192.0.2.',
     })
-      .reduce((text, [example, real]) => text.replaceAll(example, real), command)
+      .reduce((text, [example, real]) => text.replaceAll(example, real), withConsent(command))
       .replace(/keelson1\.\w*…/, this.#token);
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { eventually } from '../../kit/wait.ts';
-import { assertAsShown, readManual, type Step, stepsOf } from '../doc-steps.ts';
+import { assertAsShown, readManual, type Step, stepsOf, withConsent } from '../doc-steps.ts';
 import { WAIT } from './application.ts';
 import { inContainer } from './package.ts';
 import type { Machines } from './rack.ts';
@@ -34,7 +34,7 @@ export class Reader {
 
   /** Runs one command, and asserts that it behaves as shown. A mere check is repeated until it does. */
   async type(step: Step): Promise<void> {
-    const command = step.command
+    const command = withConsent(step.command)
       .replace(/AWS_ACCESS_KEY_ID=.*AWS_REGION=\S+/, this.#credentials)
       .replace(
         /(keelson[\w-]+)\.\w+…/,

@@ -178,7 +178,11 @@ test('a copy of the settings without a checksum never provides a damaged key', a
 test('a restore rejects a damaged snapshot, and keys that are foreign or replaced', async () => {
   await output(first.keelson('snapshot', 'save', 'after.db', `--data-dir=${first.dataDir}`));
   const restore = (file: string, pki: string, dataDir = at('restored')) =>
-    restoreMasterSnapshot(at(file), { ...restoreSettings(new Map([['data-dir', dataDir]])), pki: at(pki) }, nodeHost);
+    restoreMasterSnapshot(
+      at(file),
+      { ...restoreSettings(new Map([['data-dir', dataDir]])), pki: at(pki), allowsDataLoss: true },
+      nodeHost,
+    );
   new ScratchMaster(at('old'), new Map([...older].filter(([name]) => !name.endsWith('pending.json')))).reset();
   await placeAuthorities({ ...nodeHost, pki: at('other') }, () => createAuthorities(Date.now()));
   await assert.rejects(restore('after.db', 'old/pki'), /ca\.crt does not belong to this snapshot/);
