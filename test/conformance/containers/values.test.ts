@@ -88,7 +88,7 @@ test('large numbers stay integers, and a member knows all flags', async () => {
 });
 
 test('neither replicas nor a restore changes the Pods, and 0 replicas have no Job', async () => {
-  const backup = 'backup: {url: "s3://a"}';
+  const backup = 'backup: {url: "s3://a", keySecret: key}';
   const [three, none] = await Promise.all([render(backup), render(`{${backup}, replicas: 0, restore: {to: latest}}`)]);
   assert.deepEqual(none('StatefulSet')[0].spec.template, three('StatefulSet')[0].spec.template);
   assert.deepEqual([three('Job').length, none('Job').length], [3, 0]);
@@ -130,10 +130,10 @@ test('the Jobs before an upgrade and a rollback check it exactly if the rolling 
     );
     return id;
   };
-  const backup = 'backup: {url: "s3://a"}';
+  const backup = 'backup: {url: "s3://a", keySecret: key}';
   const id = await idsOf(backup);
   assert.equal(await idsOf(`{${backup}, replicas: 5, recoverAt: 7, restore: {to: 3}, jobs: null}`), id);
-  assert.notEqual(await idsOf('backup: {url: "s3://b"}'), id);
+  assert.notEqual(await idsOf('backup: {url: "s3://b", keySecret: key}'), id);
   assert.equal(await idsOf(`{${backup}, updateStrategy: OnDelete}`), '');
 });
 
