@@ -71,7 +71,7 @@ test('one file on three blank dual-stack machines forms one cluster', async () =
   const printed = await Promise.all([...early, second.start(SERVER)]);
   assert.doesNotMatch(printed.join() + first.server?.errors(), /keelson[12]\./);
   await expectAddresses(third, ADDRESSES);
-  assert.match(await output(second.keelson('token', 'list')), /^ID.*\n\w{8} +master +never +valid\n$/);
+  assert.match(await output(second.keelson('token', 'list')), /^ID.*\n\w{8} +master +(?!never).+ +valid\n$/);
   const ranges = await field(second, '--server=https://[fd00::2]:6443 servicecidr/kubernetes', '.spec.cidrs[*]');
   assert.equal(ranges, '10.96.0.0/16 fd00:10:96::/112');
   await load.startWith(second);
@@ -115,7 +115,7 @@ test('a renumbered cluster, in which two masters swap addresses, keeps every wri
 
 test('a restart does not bring a deleted token back', async () => {
   assert.doesNotMatch(await output(first.keelson('token', 'list')), /master/);
-  assert.match(first.server?.errors() ?? '', /the configured token was deleted/);
+  assert.match(first.server?.errors() ?? '', /the configured token has expired or was deleted/);
 });
 
 test('one master of three moves by starting at its new address, and the endpoints follow all moves', async () => {
