@@ -78,8 +78,6 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
     freePorts: settings.has('port'),
   };
   const { plan: found, isNew } = await planCluster(request);
-  if (isNew && settings.has('backup-url'))
-    await (await import('../../server/archive/new-archive.ts')).checkNewArchive(backupSettings(settings, process.env));
   const plan = isNew || settings.has(RELEASE_FLAG) ? withRelease(found, settings.get(RELEASE_FLAG), { isNew }) : found;
   if (isNew) await assertPortsFree(plan, isNew);
   checkDirectory('data-dir', dataDir);
@@ -125,7 +123,8 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
 /** Validates the children's flags, so that an error is reported once and not by every process. Errors: UsageError. */
 async function checkPassed(settings: Settings): Promise<void> {
   logLevelOf(settings.get('log-level'));
-  backupSettings(settings, process.env);
+  const archive = backupSettings(settings, process.env);
+  if (archive !== undefined) await (await import('../../server/archive/new-archive.ts')).checkNewArchive(archive);
   // The API server's modules take long to load.
   if (
     !settings.names().some((name) => name in APISERVER_SETTINGS && !(name in ARCHIVE_SETTINGS) && name !== 'log-level')
