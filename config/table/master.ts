@@ -69,7 +69,7 @@ export const MASTER_SETTINGS = settingsSection(
     'token-file': machine({ type: 'file', help: 'a file with that token', secret: true }),
     'token-never-expires': machine({
       type: 'switch',
-      help: 'let the pre-shared token, which gives full control, admit masters for longer than 24 hours',
+      help: 'let a pre-shared token give full control for longer than 24 hours',
     }),
     'apiserver-workers': machine({
       type: 'text',

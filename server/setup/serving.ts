@@ -85,7 +85,8 @@ export async function lacksServingCertificate({ kubeletSettings }: Facts): Promi
 export async function renewServingCertificate(name: string, print: Print): Promise<void> {
   const api = connectAsKubelet();
   const node = await api.read<Node>(`/api/v1/nodes/${name}`);
-  const hosts = node === undefined ? [name] : servingHostsOf(node);
+  const hosts = node === undefined ? [] : servingHostsOf(node);
+  if (hosts.length === 0) return print('  the node has reported no address, so it gets no certificate yet');
   await installCertificate(NODE.servingCertificate, await requestCertificate(api, { name, hosts }, print));
   const text = withServingRequests(readIfAny(NODE.kubeletConfig) ?? '');
   await editFile({ path: NODE.kubeletConfig, pattern: /^.*$/s, text });

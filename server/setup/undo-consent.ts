@@ -24,13 +24,15 @@ export async function requireUndoConsent({ name, role }: Choices, facts: Facts, 
     );
   // A master that does not serve, such as a removed one, takes nothing from its cluster.
   if (role === 'master' && facts.master === 'member' && (await isApiReady(requireRecord(MASTER).apiUrl)))
-    await requireConsent(consentOf('--allow-lockout', request.allowsLockout, request), findLockout);
+    await requireConsent(consentOf('--allow-lockout', request.allowsLockout, request), () => findLockout(facts));
 }
 
-const findLockout = (): Promise<readonly string[]> =>
+const findLockout = ({ isNode }: Facts): Promise<readonly string[]> =>
   onStore(MASTER, 'cannot read the store', async (kv) => {
     const { members } = await kv.memberList({ linearizable: false }, CALL);
     const voters = members.filter(({ isLearner }) => !isLearner).length;
+    // The first master's setup has failed, and its cluster has no users yet.
+    if (voters === 1 && !isNode) return [];
     const remaining = voters - 1 - (await findUnreadyMasters(kv)).length;
     return remaining > voters / 2 ? [] : ['the API would stop for all users and nodes, because it needs this master'];
   });
