@@ -103,6 +103,8 @@ export const S3_LIMITS = {
   stallMs: 2000,
   /** A connection that transfers nothing for this long fails. */
   idleMs: 10_000,
+  /** The same for the completion of an upload in parts, during which some servers are silent for minutes. */
+  completionMs: 480_000,
   /** Sent bytes that may wait in buffers, where their progress is invisible, and the slowest rate at which they leave. */
   bufferedBytes: 4 * MIB,
   slowestBytesPerMs: 64,

@@ -16,6 +16,7 @@ export type StoreErrorCode =
   | 'NO_SPACE'
   | 'TOO_MANY_REQUESTS'
   | 'RESPONSE_TOO_LARGE'
+  | 'LEASE_TOO_LARGE'
   | 'NO_LEADER'
   | 'NOT_LEADER'
   | 'LEADER_CHANGED'

@@ -57,6 +57,10 @@ export const STATUS_TABLE = {
     code: GrpcCode.RESOURCE_EXHAUSTED,
     text: "etcdserver: the range is too large for the member's memory; read or delete it in parts",
   },
+  LEASE_TOO_LARGE: {
+    code: GrpcCode.RESOURCE_EXHAUSTED,
+    text: "etcdserver: the lease has too many keys for the member's memory; use several leases",
+  },
   NO_LEADER: { code: GrpcCode.UNAVAILABLE, text: 'etcdserver: no leader' },
   NOT_LEADER: { code: GrpcCode.FAILED_PRECONDITION, text: 'etcdserver: not leader' },
   LEADER_CHANGED: { code: GrpcCode.UNAVAILABLE, text: 'etcdserver: leader changed' },

@@ -45,7 +45,7 @@ interface WaitingClaim {
  * are cut off. Without a limit, every claim fits. io/README.md has the figures.
  */
 export class MemoryBudget {
-  readonly plan: MemoryPlan;
+  plan: MemoryPlan;
   /** The claimed bytes. */
   readonly used: Record<MemoryUse, number> = { connections: 0, requests: 0, responses: 0 };
   /** The numbers of claims that failed and of clients that were cut off. */
@@ -80,6 +80,12 @@ export class MemoryBudget {
   /** Returns an empty claim, which its owner must close. */
   claim(): Claim {
     return new Claim(this);
+  }
+
+  /** Follows a change of the memory limit. */
+  setLimit(limitBytes: number): void {
+    this.plan = planMemory(limitBytes);
+    if (this.#gauge !== undefined) this.#gauge.limitBytes = limitBytes;
   }
 
   /** Sets the bytes of the member's state and log. */

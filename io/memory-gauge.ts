@@ -24,7 +24,7 @@ export class MemoryGauge {
   /** Bytes claimed since the last tick and still held. They may not be allocated yet. */
   promisedBytes = 0;
   readonly #process: ProcessMemory;
-  readonly #limitBytes: number;
+  limitBytes: number;
   /** The lowest `allocatedBytes` since the last full collection. */
   #leastBytes = 0;
   #unmeasuredBytes = 0;
@@ -37,12 +37,12 @@ export class MemoryGauge {
 
   constructor(process: ProcessMemory, limitBytes: number) {
     this.#process = process;
-    this.#limitBytes = limitBytes;
+    this.limitBytes = limitBytes;
   }
 
   /** Measures again if much has been claimed since the last time, or is about to be. */
   expect(bytes: number): void {
-    if (this.#unmeasuredBytes + bytes >= LIMITS.stepShare * this.#limitBytes) this.#measure();
+    if (this.#unmeasuredBytes + bytes >= LIMITS.stepShare * this.limitBytes) this.#measure();
   }
 
   /** Records that bytes were allocated without a claim and are garbage now. */
@@ -67,7 +67,7 @@ export class MemoryGauge {
 
   /** Collects if enough has been released to make it worthwhile, and reports whether it did. */
   reclaim(): boolean {
-    if (this.#releasedBytes < LIMITS.reclaimShare * this.#limitBytes) return this.#shrink();
+    if (this.#releasedBytes < LIMITS.reclaimShare * this.limitBytes) return this.#shrink();
     this.#collect('full');
     return true;
   }
@@ -75,15 +75,15 @@ export class MemoryGauge {
   tick(): void {
     this.promisedBytes = 0;
     this.#ticks++;
-    const isFarBelow = this.residentBytes < LIMITS.idleShare * this.#limitBytes;
+    const isFarBelow = this.residentBytes < LIMITS.idleShare * this.limitBytes;
     if (!isFarBelow || this.#ticks % LIMITS.idleTicks === 0) this.#measure();
   }
 
   #measure(): void {
     this.#read();
-    if (this.residentBytes < LIMITS.collectShare * this.#limitBytes) return;
-    if (this.residentBytes > LIMITS.shrinkShare * this.#limitBytes && this.#shrink()) return;
-    const mostBytes = LIMITS.garbageShare * this.#limitBytes;
+    if (this.residentBytes < LIMITS.collectShare * this.limitBytes) return;
+    if (this.residentBytes > LIMITS.shrinkShare * this.limitBytes && this.#shrink()) return;
+    const mostBytes = LIMITS.garbageShare * this.limitBytes;
     if (this.allocatedBytes - this.#leastBytes < mostBytes) return;
     this.#process.collect('minor');
     this.#read();
@@ -92,8 +92,7 @@ export class MemoryGauge {
 
   /** Shrinks the heap unless that was just done or would gain little, and reports whether it did. */
   #shrink(): boolean {
-    if (this.#ticks < this.#nextShrinkTick || this.#unshrunkBytes < LIMITS.reclaimShare * this.#limitBytes)
-      return false;
+    if (this.#ticks < this.#nextShrinkTick || this.#unshrunkBytes < LIMITS.reclaimShare * this.limitBytes) return false;
     this.#nextShrinkTick = this.#ticks + LIMITS.shrinkTicks;
     this.#unshrunkBytes = 0;
     this.#collect('shrinking');

@@ -62,7 +62,7 @@ export function makeReplica(context: MemberContext): Replica {
   const { raftState, machine, backends, damage } = context.opened;
   return new Replica(machine, backends.backend, {
     clock: member.io.clock,
-    maxUnwrittenBytes: member.budget.plan.bufferBytes,
+    maxUnwrittenBytes: () => member.budget.plan.bufferBytes,
     wantsPrevious: () => context.watches.hub.wantsPrevious,
     fits: (bytes) => member.budget.fits('responses', bytes),
     persisted: (raftState.entries.at(-1)?.index ?? raftState.snapshot.index) as Index,
@@ -393,7 +393,6 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
       member.budget.plan.callBytes / 4,
       config.valueCacheBytes ?? Number.POSITIVE_INFINITY,
     ),
-    spareDiskBytes: async () => (await freeBytesAt(io, config.dataDir)) - MEMBER_LIMITS.sweepFloorBytes,
     onProgress: (index, doneBytes) => events.report({ type: 'snapshotReceiving', index, doneBytes }),
     isInLog: (index) => context.raft.termOf(index) !== undefined,
     onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
@@ -407,6 +406,7 @@ export function makeCompactor(context: MemberContext): LogCompactor {
     wal: opened.wal,
     replica: context.replica,
     limits: member.limits,
+    logBytes: () => member.budget.plan.logBytes,
     headroomBytes: () =>
       member.budget.headroomBytes + context.raft.logBytesAfter(0 as Index) + member.machine.memory().values,
     onCompacted: (index) => events.report({ type: 'logCompacted', index }),

@@ -87,7 +87,7 @@ export const MEMBER_LIMITS = {
   mostAfterSnapshotBytes: 1024 * 1024 * 1024,
   /** The values that a follower caches while it receives a snapshot, beside those of its present state. */
   incomingCacheBytes: 64 * 1024 * 1024,
-  /** A snapshot that no follower has read for this long is removed. */
+  /** A snapshot that no follower has read for this long is closed. */
   snapshotIdleMs: 10_000,
   /**
    * Superseded revisions deleted per compaction step, and the pause between steps.
@@ -123,15 +123,20 @@ export const MEMBER_LIMITS = {
   copySpaceFactor: 1.5,
   /** With less, extents are rewritten one by one, each only if it leaves this much for the log. */
   sweepFloorBytes: 4 * 1024 * 1024,
+  /** How often such a sweep, while it waits for the backend's readers, checks whether the member is stopping. */
+  sweepWaitMs: 100,
   /** The space that an extent without live rows needs, for its deletes. */
   leastSweepBytes: 256 * 1024,
   /** Approximate bytes reclaimed per call, which bounds how long a stop may have to wait. */
   reclaimPieceBytes: 64 * 1024 * 1024,
   /** The pause after reclaiming, as a multiple of its duration. Reclaiming takes at most a tenth of the time. */
   reclaimRestShare: 9,
-  /** The interval between lease expiry checks, and the maximum revokes per check. Source: etcd leaseRevokeRate / 2. */
+  /**
+   * The interval between lease expiry checks, and the revokes that are proposed at once. More follow as soon as those
+   * are applied, so a client's write waits behind no more than these.
+   */
   leaseCheckMs: 500,
-  maxRevokesPerCheck: 500,
+  maxRevokesAtOnce: 500,
   /** The interval between lease checkpoints, to which each recorded lease adds, and the maximum leases per entry. */
   leaseCheckpointMs: 2000,
   leaseCheckpointMsPerLease: 1,
@@ -315,6 +320,10 @@ export const MEMORY_LIMITS = {
   displacingRows: 4,
   /** The memory of a row from the backend besides its bytes. */
   oldRowBytes: 256,
+  /** A page that does not fit into memory is shortened to at most this size. */
+  shortPageBytes: 16 * 1024 * 1024,
+  /** The interval at which the memory limit is read again. Kubernetes and Docker change it in place. */
+  limitCheckMs: 5000,
   /** The memory of a list of all leases, as a part of their own. */
   leaseListShare: 1 / 4,
 } as const;
@@ -369,6 +378,8 @@ export const PEER_LIMITS = {
    */
   silenceElectionTimeouts: 1.5,
   leastSilenceMs: 1500,
+  /** A peer that has accepted a connection, and has sent nothing on one of its own for this long, is reported. */
+  oneWayMs: 10_000,
   /** The minimum interval between receipts. */
   receiptMs: 250,
   /** The time between the starts of connection attempts. It doubles up to the last value, minus up to 50 % jitter. */

@@ -18,6 +18,8 @@ export interface MemberIo {
   readonly freeDiskBytes?: (path: string) => Promise<number | undefined>;
   /** The memory that this process may use. If unset, it is unlimited. */
   readonly memoryLimitBytes?: number;
+  /** Returns the present limit. If unset, it does not change. */
+  readonly readMemoryLimit?: () => number;
   /** If unset, the memory budget relies on its own counts. */
   readonly processMemory?: ProcessMemory;
   /**

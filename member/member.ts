@@ -99,8 +99,7 @@ export class Member implements LocalMember {
     this.config = config;
     this.io = io;
     this.budget = new MemoryBudget(io.memoryLimitBytes, io.processMemory);
-    const compactEveryBytes = Math.min(MEMBER_LIMITS.compactEveryBytes, this.budget.plan.logBytes);
-    this.limits = { ...MEMBER_LIMITS, compactEveryBytes, ...config.limits };
+    this.limits = { ...MEMBER_LIMITS, ...config.limits };
     this.times = timesOf(config, this.limits);
     this.id = identity.memberId;
     this.clusterId = identity.clusterId;

@@ -39,6 +39,7 @@ export type MemberEvent =
   | { readonly type: 'snapshotReceiving'; readonly index: number; readonly doneBytes: number }
   /** The index was saved for the next start. No entry was applied for `pausedMs`. */
   | { readonly type: 'checkpointSaved'; readonly revision: number; readonly bytes: number; readonly pausedMs: number }
+  | { readonly type: 'memoryLimitChanged'; readonly limitBytes: number }
   | { readonly type: 'checkpointFailed'; readonly reason: string }
   /** All stored revisions match their checksums. */
   | { readonly type: 'storeVerified'; readonly bytes: number; readonly durationMs: number }

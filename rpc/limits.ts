@@ -12,6 +12,8 @@ export const RPC_LIMITS = {
   maxStreamsPerConnection: 100_000,
   /** Maximum connections per listener. Further ones are closed immediately. */
   maxConnections: 20_000,
+  /** A listener accepts this many although the others have taken the clients' descriptors, so that probes still work. */
+  leastConnections: 8,
   /** A connection must send the bytes that identify its protocol within this time after any TLS handshake. */
   firstBytesTimeoutMs: 10_000,
   tlsHandshakeTimeoutMs: 10_000,

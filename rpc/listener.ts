@@ -1,6 +1,7 @@
 import { lstatSync, rmSync } from 'node:fs';
 import { createServer, type Server as NetServer, type Socket } from 'node:net';
 import { type ClientWait, MemoryBudget } from '../io/memory-budget.ts';
+import { planDescriptors } from '../io/node/descriptors.ts';
 import { createSecureServer, type RejectedConnection } from '../io/node/tls/server.ts';
 import type { TlsSource } from '../io/node/tls/source.ts';
 import { RPC_LIMITS } from './limits.ts';
@@ -31,6 +32,9 @@ export interface ListenOptions {
   readonly onConnections: (change: 1 | -1) => void;
 }
 
+/** The connections of all listeners, which share the file descriptors of this process. */
+let openConnections = 0;
+
 /** No HTTP/1.1 method starts like HTTP/2's preface. */
 const HTTP2_PREFACE = Buffer.from('PRI');
 
@@ -44,14 +48,17 @@ export async function listen(options: ListenOptions): Promise<Listener> {
     observe(socket, budget);
     sniff(socket, options);
   };
+  const { connections: maxOpen } = planDescriptors();
   const track = (socket: Socket): void => {
     const claim = budget.claim();
     sockets.add(socket);
+    openConnections++;
     options.onConnections(1);
     socket.on('error', () => undefined); // 'close' follows.
     socket.once('close', () => {
       claim.close();
       sockets.delete(socket);
+      openConnections--;
       options.onConnections(-1);
     });
     socket.setNoDelay(true);
@@ -61,7 +68,14 @@ export async function listen(options: ListenOptions): Promise<Listener> {
   };
   const server = protocol === 'https:' ? tlsServer(options, accept) : createServer(accept);
   server.on('connection', track);
-  server.maxConnections = RPC_LIMITS.maxConnections;
+  // Node reads this at each accept, and closes a connection beyond it at once.
+  Object.defineProperty(server, 'maxConnections', {
+    get: () =>
+      Math.min(
+        RPC_LIMITS.maxConnections,
+        Math.max(RPC_LIMITS.leastConnections, sockets.size + maxOpen - openConnections),
+      ),
+  });
   if (path !== undefined) removeOldSocket(path);
   await listening(
     server,

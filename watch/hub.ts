@@ -313,7 +313,7 @@ export class WatchHub {
    * Delivers events read from the backend: all of revisions [from, through], in order, with previous values if
    * `prevKv`. Without previous values it skips watchers that need them, which may have been created during the read.
    * With `tooLarge`, the empty previous values cannot be loaded, and the watchers that need them are cancelled with that
-   * reason.
+   * reason. They also get a compact revision: clientv3 drops a cancellation without one, and with one its users list again.
    */
   supply(
     batches: readonly RevisionEvents[],
@@ -324,7 +324,8 @@ export class WatchHub {
     const events = batches.flatMap((batch) => batch.events.map((event) => preparedEvent(batch.revision, event)));
     const unserved = this.#deliverHistory(events, { ...range, through: Math.min(range.through, this.#revision) });
     if (range.tooLarge !== undefined)
-      for (const watcher of unserved) this.#end(watcher, { cancelReason: range.tooLarge });
+      for (const watcher of unserved)
+        this.#end(watcher, { cancelReason: range.tooLarge, compactRevision: range.through + 1 });
     this.#settle();
   }
 
@@ -426,7 +427,7 @@ export class WatchHub {
     this.#end(watcher, { compactRevision: this.#compactRevision });
   }
 
-  #end(watcher: Watcher, why: { readonly compactRevision: number } | { readonly cancelReason: string }): void {
+  #end(watcher: Watcher, why: { readonly compactRevision: number; readonly cancelReason?: string }): void {
     this.#drop(watcher);
     // As in etcd, the header has revision 0, because this response implies no progress.
     const header = { ...this.#header, revision: 0 };

@@ -27,6 +27,7 @@ const TREATMENT = {
   LEASE_NOT_FOUND: 'again',
   LEASE_EXISTS: 'again',
   LEASE_TTL_TOO_LARGE: 'broken',
+  LEASE_TOO_LARGE: 'broken',
   NO_SPACE: 'full',
   RESPONSE_TOO_LARGE: 'again',
   TOO_MANY_REQUESTS: 'again',

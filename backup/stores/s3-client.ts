@@ -26,6 +26,8 @@ export interface S3Request {
   readonly body?: readonly Uint8Array[];
   /** Starts no second attempt beside a stalled one. A POST never does, because it is not idempotent. */
   readonly isExclusive?: boolean;
+  /** How long the server may be silent, if that is longer than usual. */
+  readonly idleMs?: number;
 }
 
 export interface S3Result {
@@ -140,7 +142,13 @@ export class S3Client {
       headers,
       datetime: new Date(this.#io.clock.wallMs()).toISOString().replaceAll(/[:-]|\.\d{3}/g, ''),
     }).sign();
-    const sent = { method, url: new URL(url), headers: Object.fromEntries(signed.headers), body };
+    const sent = {
+      method,
+      url: new URL(url),
+      headers: Object.fromEntries(signed.headers),
+      body,
+      idleMs: request.idleMs,
+    };
     if (this.#io.requests !== undefined) this.#io.requests[key === '' ? 'list' : KIND_OF[method]]++;
     const response = await this.#transport.send(sent, attempt);
     this.#attempts = this.#io.attempts ?? S3_LIMITS.attempts;

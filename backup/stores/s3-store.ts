@@ -55,7 +55,19 @@ export class S3Store implements ObjectStore {
       }
       await sendPart();
       const list = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`);
-      isComplete = await this.#create({ method: 'POST', key, query: { uploadId }, body: [list] });
+      const completion = {
+        method: 'POST',
+        key,
+        query: { uploadId },
+        body: [list],
+        idleMs: S3_LIMITS.completionMs,
+      } as const;
+      isComplete = await this.#create(completion).catch(async (error: unknown) => {
+        // An attempt whose response was lost may have completed the upload.
+        const isGone = error instanceof S3Error && error.s3Code === 'NoSuchUpload';
+        if (isGone && (await this.list(name, undefined, 1))[0]?.name === name) return true;
+        throw error;
+      });
     } finally {
       if (uploadId !== undefined && !isComplete)
         await this.#client.call({ method: 'DELETE', key, query: { uploadId } }).catch(() => undefined);

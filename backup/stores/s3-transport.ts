@@ -17,6 +17,8 @@ export interface HttpRequest {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: readonly Uint8Array[];
+  /** Replaces the limit of that name. */
+  readonly idleMs?: number | undefined;
 }
 
 /** Sends HTTP requests to S3 and the token services, directly or through a proxy, and watches their progress. */
@@ -41,10 +43,10 @@ export class S3Transport {
     const headers = { ...request.headers, ...(request.method !== 'GET' && { 'content-length': String(sizeBytes) }) };
     const startMs = this.#clock.nowMs();
     const sent = this.#open({ ...request, headers });
-    const response = await this.#exchange(sent, request.body, attempt);
+    const response = await this.#exchange(sent, request, attempt);
     if (sizeBytes >= S3_LIMITS.stepBytes && response.statusCode === 200)
       this.#msPerByte = (this.#clock.nowMs() - startMs) / sizeBytes;
-    sent.setTimeout(S3_LIMITS.idleMs, () => sent.destroy(new Error(TOO_SLOW)));
+    sent.setTimeout(request.idleMs ?? S3_LIMITS.idleMs, () => sent.destroy(new Error(TOO_SLOW)));
     // A server may respond before it has read the body.
     if (!sent.writableEnded) response.once('close', () => sent.destroy());
     return response;
@@ -69,7 +71,11 @@ export class S3Transport {
   }
 
   /** Writes the body and waits for the response. Both limits on silence allow for bytes that are still in buffers. */
-  async #exchange(sent: ClientRequest, body: readonly Uint8Array[], attempt?: Attempt): Promise<IncomingMessage> {
+  async #exchange(
+    sent: ClientRequest,
+    { body, idleMs = S3_LIMITS.idleMs }: HttpRequest,
+    attempt?: Attempt,
+  ): Promise<IncomingMessage> {
     const slices = slicesOf(body, S3_LIMITS.sliceBytes);
     let sentBytes = 0;
     let timers: readonly (() => void)[] = [];
@@ -79,7 +85,7 @@ export class S3Transport {
       if (!isWaiting) return;
       const bufferedBytes = Math.min(sentBytes, S3_LIMITS.bufferedBytes);
       const expectedMs = 2 * bufferedBytes * this.#msPerByte;
-      const limitMs = S3_LIMITS.idleMs + bufferedBytes / S3_LIMITS.slowestBytesPerMs;
+      const limitMs = idleMs + bufferedBytes / S3_LIMITS.slowestBytesPerMs;
       const timeOut = this.#clock.after(limitMs, () => sent.destroy(new Error(TOO_SLOW)));
       timers = attempt
         ? [timeOut, this.#clock.after(attempt.stallMs + expectedMs, () => this.#stall(attempt))]

@@ -1,7 +1,8 @@
-import { EMPTY_BYTES, keyBehind, utf8Text } from '../../base/bytes.ts';
+import { EMPTY_BYTES, utf8Text } from '../../base/bytes.ts';
 import type { Member } from '../../member/member.ts';
 import { NO_RECORD, readFounding } from '../../member/start/founding-record.ts';
 import type { BackendView } from '../../storage/backend/backend.ts';
+import { piecesOf } from '../../storage/backend/pieces.ts';
 import { RESTORE_ORDER } from '../../storage/machine/machine.ts';
 import { META, readApplied } from '../../storage/machine/rows.ts';
 import { ORIGIN_ROW, RESTORED_TO_ROW, recordOf, type Timeline } from '../archive.ts';
@@ -49,13 +50,6 @@ export async function openState(member: Member): Promise<OpenState> {
 export async function* baseChunks(view: BackendView, mark: Mark, timeline: Timeline): AsyncGenerator<Buffer, void> {
   const bounds = { limit: ARCHIVE_LIMITS.batchRows, maxBytes: ARCHIVE_LIMITS.batchBytes };
   yield encodeRecord({ ...mark, ...recordOf(timeline) });
-  for (const space of RESTORE_ORDER) {
-    for (let from = EMPTY_BYTES; ; ) {
-      const rows = await view.scan(space, { from, ...bounds });
-      const last = rows.at(-1);
-      if (last === undefined) break;
-      yield encodeRows(space, rows);
-      from = keyBehind(last.key);
-    }
-  }
+  for (const space of RESTORE_ORDER)
+    for await (const rows of piecesOf(view, space, bounds)) yield encodeRows(space, rows);
 }

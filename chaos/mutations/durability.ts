@@ -122,9 +122,9 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     story: 'a snapshot has the current applied index but older data',
     profile: 'snapshots',
     file: 'member/log/snapshot-transfer.js',
-    find: 'return openSnapshotSource(disk, dir, view, { clusterId, meta });',
+    find: 'return new SnapshotSource(view, { clusterId, meta });',
     replace:
-      'const { applied: index, appliedTerm: term } = replica.machine;\n        return openSnapshotSource(disk, dir, view, { clusterId, meta: { ...meta, index, term } });',
+      'const { applied: index, appliedTerm: term } = replica.machine;\n        return new SnapshotSource(view, { clusterId, meta: { ...meta, index, term } });',
   }),
   planted('copy-without-the-last-writes', {
     story: 'etcd #14685: a backend is replaced by its copy, without the revisions written during the copying',

@@ -10,7 +10,7 @@ import { AppliedIndex } from './applied-index.ts';
 export interface BackendWriterOptions {
   readonly clock: Clock;
   /** Lowers the limit of that name in MEMBER_LIMITS. */
-  readonly maxUnwrittenBytes?: number;
+  readonly maxUnwrittenBytes?: () => number;
   /** Called after a batch is written and `writtenIndex` has advanced. */
   readonly onWritten: (durationMs: number) => void;
   /** Called when a row that must exist is missing. */
@@ -43,6 +43,7 @@ export class BackendWriter {
   /** Settles when a snapshot or a copy has replaced the backend. */
   #replacing: Promise<void> | undefined;
   #stopped = false;
+  #isAside = false;
   #size: BackendSize = { totalBytes: 0, liveBytes: 0, sortedBytes: 0 };
   /** The highest index that a caller waits for. */
   #demanded = 0;
@@ -84,7 +85,7 @@ export class BackendWriter {
 
   /** Whether the backend is so far behind that applying must wait for `waitForCapacity`. */
   get isFull(): boolean {
-    const maxBytes = Math.min(MEMBER_LIMITS.maxUnwrittenBytes, this.#options.maxUnwrittenBytes ?? Infinity);
+    const maxBytes = Math.min(MEMBER_LIMITS.maxUnwrittenBytes, this.#options.maxUnwrittenBytes?.() ?? Infinity);
     return this.#unwrittenOps > MEMBER_LIMITS.maxUnwrittenOps || this.#unwrittenBytes > maxBytes;
   }
 
@@ -215,6 +216,18 @@ export class BackendWriter {
     }
   }
 
+  /** Writes no batch while `work` runs. Reads continue. Calls must not overlap. */
+  async standAside(work: () => Promise<void>): Promise<void> {
+    this.#isAside = true;
+    try {
+      await this.#inProgress;
+      await work();
+    } finally {
+      this.#isAside = false;
+      this.#start();
+    }
+  }
+
   /** Holds writes until the returned function is called. */
   #hold(): () => void {
     let done = (): void => undefined;
@@ -270,6 +283,7 @@ export class BackendWriter {
       this.#inProgress !== undefined ||
       this.#cancelPause !== undefined ||
       this.#replacing !== undefined ||
+      this.#isAside ||
       this.#stopped ||
       this.#machine.applied > this.#persisted
     )

@@ -18,7 +18,7 @@ export interface ReplicaOptions extends Omit<EntryValuesOptions, 'read'> {
   /** The last durable log index at startup. */
   readonly persisted: Index;
   /** See BackendWriterOptions. */
-  readonly maxUnwrittenBytes: number;
+  readonly maxUnwrittenBytes: () => number;
   /** Called for every entry before the next is applied. It publishes the events, then responds to the proposer. */
   readonly onApplied: (applied: Applied, entry: Entry) => void;
   /** Called when a conf entry is applied, to pass the change to Raft. */

@@ -43,6 +43,10 @@ export class LeaseKeeper {
   readonly #forwarded: ForwardedRenewals;
   #isPrimary = false;
   #nextCheckMs = 0;
+  /** The last revoke of a full portion. When it is applied, the next portion follows. */
+  #awaited: bigint | undefined;
+  /** The revokes that `tick` has not returned yet. */
+  #unreported = 0;
 
   /** The number of renewals that this member handled as leader. */
   renewed = 0;
@@ -77,19 +81,36 @@ export class LeaseKeeper {
     this.#options.checkpoints?.applied(applied, term);
     for (const lease of applied.leases) {
       if (lease.type === 'granted') this.#deadlines.granted(lease.id, lease.ttlSeconds, this.#options.clock.nowMs());
-      else this.#deadlines.revoked(lease.id);
+      else this.#revoked(lease.id);
     }
   }
 
-  /** Proposes revokes for expired leases and returns their number. */
+  #revoked(id: bigint): void {
+    this.#deadlines.revoked(id);
+    if (id !== this.#awaited) return;
+    this.#awaited = undefined;
+    this.#options.soon(() => this.#revokeExpired());
+  }
+
+  #revokeExpired(): void {
+    const { clock, isLeader, revoke } = this.#options;
+    if (!this.#isPrimary || !isLeader()) return;
+    const expired = this.#deadlines.expired(clock.nowMs(), MEMBER_LIMITS.maxRevokesAtOnce);
+    this.#awaited = expired[MEMBER_LIMITS.maxRevokesAtOnce - 1];
+    this.#unreported += expired.length;
+    for (const id of expired) revoke(id);
+  }
+
+  /** Proposes revokes for expired leases, and returns their number since the last call. */
   tick(): number {
     const nowMs = this.#options.clock.nowMs();
     if (!this.#isPrimary || nowMs < this.#nextCheckMs) return 0;
     this.#nextCheckMs = nowMs + MEMBER_LIMITS.leaseCheckMs;
     this.#options.checkpoints?.record(this.#deadlines, nowMs);
-    const expired = this.#deadlines.expired(nowMs, MEMBER_LIMITS.maxRevokesPerCheck);
-    for (const id of expired) this.#options.revoke(id);
-    return expired.length;
+    this.#revokeExpired();
+    const count = this.#unreported;
+    this.#unreported = 0;
+    return count;
   }
 
   /** Renews a lease on the leader. The TTL is 0 if it does not exist. Errors: TIMEOUT, those of the deadline. */
@@ -164,7 +185,7 @@ export class LeaseKeeper {
    * because the log decides whether it is revoked.
    */
   #renew(id: bigint, nowMs: number): number | undefined {
-    if (this.#options.machine().lease(id) === undefined) return 0;
+    if (this.#options.machine().leaseKeys(id) === undefined) return 0;
     const ttl = this.#deadlines.renew(id, nowMs);
     if (ttl !== undefined) this.renewed++;
     return ttl;

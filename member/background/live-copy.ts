@@ -2,6 +2,7 @@ import { compareBytes, keyBehind } from '../../base/bytes.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendRow, Keyspace } from '../../storage/backend/backend.ts';
 import { KEYSPACES } from '../../storage/backend/keyspaces.ts';
+import { piecesOf } from '../../storage/backend/pieces.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { BackendWriter } from '../apply/backend-writer.ts';
 import { pause } from '../clients/deadline.ts';
@@ -93,13 +94,7 @@ class LiveCopy {
     try {
       for (const space of KEYSPACES) {
         if (space === 'revision') continue;
-        for (let from: Uint8Array = new Uint8Array(0); ; ) {
-          const rows = await view.scan(space, { from, ...this.#bounds });
-          const last = rows.at(-1);
-          if (last === undefined) break;
-          await this.copy.write(putsOf(space, rows));
-          from = keyBehind(last.key);
-        }
+        for await (const rows of piecesOf(view, space, this.#bounds)) await this.copy.write(putsOf(space, rows));
       }
     } finally {
       await view.close();

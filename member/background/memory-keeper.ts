@@ -9,6 +9,7 @@ import type { MemberEvent } from '../observer.ts';
 export interface MemoryKeeperOptions {
   readonly budget: MemoryBudget;
   readonly config: Pick<MemberConfig, 'valueCacheBytes'>;
+  readonly readLimit: (() => number) | undefined;
   readonly machine: () => Machine;
   /** Returns the memory that the member holds besides its machine. */
   readonly otherBytes: () => number;
@@ -27,12 +28,14 @@ export class MemoryKeeper {
   readonly #options: MemoryKeeperOptions;
   #reported = { rejected: 0, cutOff: 0 };
   #nextReportMs = 0;
+  #nextLimitMs = 0;
 
   constructor(options: MemoryKeeperOptions) {
     this.#options = options;
   }
 
   tick(nowMs: number): void {
+    if (nowMs >= this.#nextLimitMs) this.#followLimit(nowMs);
     this.#options.budget.tick(nowMs);
     this.sizeCache();
     if (!this.#options.isPaused()) this.#repack();
@@ -44,6 +47,15 @@ export class MemoryKeeper {
     const memory = machine().memory();
     const usedBytes = indexBytesOf(memory) + memory.spare + otherBytes() + budget.used.connections;
     machine().limitCache(cacheLimitOf(budget.plan, config, usedBytes));
+  }
+
+  #followLimit(nowMs: number): void {
+    const { budget, readLimit, onEvent } = this.#options;
+    this.#nextLimitMs = nowMs + MEMORY_LIMITS.limitCheckMs;
+    const limitBytes = readLimit?.() ?? budget.plan.limitBytes;
+    if (limitBytes === budget.plan.limitBytes) return;
+    budget.setLimit(limitBytes);
+    onEvent({ type: 'memoryLimitChanged', limitBytes });
   }
 
   #repack(): void {

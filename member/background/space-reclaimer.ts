@@ -138,11 +138,11 @@ export class SpaceReclaimer {
 
   /** Deletes the dead rows in place, and returns their number. */
   async #sweep(sweep: Sweep, revision: Revision, { to }: { readonly to: Uint8Array }): Promise<number> {
-    const { writer, beforeSweep, onEvent } = this.#options;
+    const { writer, beforeSweep, freeBytes, onEvent } = this.#options;
     await beforeSweep(revision);
     if (await this.#hasRoomToRewrite(writer.backend, to)) await sweep.all();
     else {
-      const neededBytes = await sweep.byExtents(() => this.#options.freeBytes());
+      const neededBytes = await sweep.byExtents({ freeBytes, withoutWrites: (work) => writer.standAside(work) });
       if (neededBytes > 0) onEvent({ type: 'spaceNotReclaimed', neededBytes, advice: ADVICE });
     }
     return sweep.rows;

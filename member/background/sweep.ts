@@ -1,7 +1,8 @@
-import { compareBytes, keyBehind } from '../../base/bytes.ts';
+import { compareBytes, EMPTY_BYTES, keyBehind } from '../../base/bytes.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendRow } from '../../storage/backend/backend.ts';
 import { BACKEND_LIMITS } from '../../storage/backend/limits.ts';
+import { piecesOf } from '../../storage/backend/pieces.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { pause } from '../clients/deadline.ts';
@@ -17,6 +18,13 @@ export interface SweepOptions {
   readonly restShare: number;
   readonly isStopped: () => boolean;
   readonly onBytes: (bytes: number) => void;
+}
+
+/** What a sweep needs on a disk without space for a copy. */
+export interface TightDisk {
+  readonly freeBytes: () => Promise<number>;
+  /** Runs work while the member writes nothing to the backend. */
+  readonly withoutWrites: (work: () => Promise<void>) => Promise<void>;
 }
 
 interface Range {
@@ -45,40 +53,62 @@ export class Sweep {
 
   /** Deletes all dead rows. Their space stays in use until the backend reclaims it. */
   all(): Promise<void> {
-    return this.#delete({ from: new Uint8Array(0), to: this.#options.to });
+    return this.#delete({ from: EMPTY_BYTES, to: this.#options.to }, this.#options.restShare);
   }
 
   /**
    * Frees one extent after the other, so that a nearly full disk needs space only for the live rows of one. Returns the
    * free space that the first extent left out would need, or 0 if none is left out.
    */
-  async byExtents(freeBytes: () => Promise<number>): Promise<number> {
+  async byExtents(disk: TightDisk): Promise<number> {
     for (;;) {
       const before = this.rows;
-      const neededBytes = await this.#pass(freeBytes);
+      const neededBytes = await this.#pass(disk);
       if (neededBytes === 0 || this.rows === before || this.#options.isStopped()) return neededBytes;
     }
   }
 
-  async #pass(freeBytes: () => Promise<number>): Promise<number> {
-    await this.#backend.sync();
+  async #pass({ freeBytes, withoutWrites }: TightDisk): Promise<number> {
+    const backend = this.#backend;
+    await backend.sync();
     this.#hasSkipped = false;
-    let from: Uint8Array = new Uint8Array(0);
-    let lackedBytes: number = 0;
-    for (const last of [...this.#backend.extents('revision'), undefined]) {
+    let lackedBytes = 0;
+    for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined; ) {
+      await this.#untilUnread();
       if (compareBytes(from, this.#options.to) >= 0 || this.#options.isStopped()) break;
-      const range = { from, ...(last && { to: keyBehind(last) }) };
+      const range = this.#extentAt(from);
       const { deadRows, neededBytes } = await this.#measure(range);
       if (deadRows > 0 && neededBytes > (await freeBytes())) {
         this.#hasSkipped = true;
         lackedBytes ||= neededBytes;
       } else if (deadRows > 0) {
-        await this.#delete(range);
-        await this.#backend.reclaim('revision', range);
+        // A file with both these deletes and a new revision would join all extents between them.
+        await withoutWrites(async () => {
+          await backend.seal();
+          await this.#delete(range, 0);
+          await backend.sync();
+        });
+        await backend.reclaim('revision', range);
       }
-      from = range.to ?? from;
+      from = range.to;
     }
     return lackedBytes;
+  }
+
+  /** The database may have joined or added extents since the last call. */
+  #extentAt(from: Uint8Array): Range {
+    const last = this.#backend.extents('revision').find((end) => compareBytes(end, from) >= 0);
+    return { from, ...(last && { to: keyBehind(last) }) };
+  }
+
+  /** While a snapshot or a base is read, a reclaim would copy the dead rows too, and free nothing. */
+  async #untilUnread(): Promise<void> {
+    const { clock, isStopped } = this.#options;
+    let isUnread = false;
+    const unread = this.#backend.unread().then(() => {
+      isUnread = true;
+    });
+    while (!isUnread && !isStopped()) await Promise.race([unread, pause(clock, MEMBER_LIMITS.sweepWaitMs)]);
   }
 
   /**
@@ -88,7 +118,7 @@ export class Sweep {
   async #measure(range: Range): Promise<{ readonly deadRows: number; readonly neededBytes: number }> {
     let deadRows = 0;
     let keptBytes = 0;
-    await this.#scan(range, async (rows) => {
+    await this.#scan(range, this.#options.restShare, async (rows) => {
       for (const row of rows) {
         if (this.#isDead(row)) deadRows++;
         else keptBytes += row.key.length + row.value.length;
@@ -99,8 +129,8 @@ export class Sweep {
     return { deadRows, neededBytes: keptBytes + repackedBytes + floorBytes };
   }
 
-  #delete(range: Range): Promise<void> {
-    return this.#scan(range, async (rows) => {
+  #delete(range: Range, restShare: number): Promise<void> {
+    return this.#scan(range, restShare, async (rows) => {
       const deletes = rows
         .filter((row) => this.#isDead(row))
         .map(({ key }): BackendOp => ({ op: 'delete', space: 'revision', key }));
@@ -116,19 +146,16 @@ export class Sweep {
     return !this.#machine.isWanted(key, value);
   }
 
-  async #scan({ from: start, to }: Range, visit: (rows: readonly BackendRow[]) => Promise<void>): Promise<void> {
-    const { clock, sweepRows, restShare, isStopped } = this.#options;
-    const bounds = { ...(to && { to }), limit: sweepRows, maxBytes: MEMBER_LIMITS.sweepBytes };
+  async #scan(range: Range, restShare: number, visit: (rows: readonly BackendRow[]) => Promise<void>): Promise<void> {
+    const { clock, sweepRows: limit, isStopped } = this.#options;
     const view = this.#backend.view({ isLive: true });
     try {
-      for (let from = start; !isStopped(); ) {
-        const startMs = clock.nowMs();
-        const rows = await view.scan('revision', { from, ...bounds });
-        const last = rows.at(-1);
-        if (last === undefined) break;
+      let startMs = clock.nowMs();
+      for await (const rows of piecesOf(view, 'revision', { ...range, limit, maxBytes: MEMBER_LIMITS.sweepBytes })) {
+        if (isStopped()) break;
         await visit(rows);
-        from = keyBehind(last.key);
         await pause(clock, Math.max(1, clock.nowMs() - startMs) * restShare);
+        startMs = clock.nowMs();
       }
     } finally {
       await view.close();

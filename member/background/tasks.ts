@@ -86,6 +86,7 @@ export class BackgroundTasks {
       onEvent: (event) => context.events.report(event),
     });
     this.#memory = new MemoryKeeper({
+      readLimit: io.readMemoryLimit,
       budget: member.budget,
       config,
       otherBytes,

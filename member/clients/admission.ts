@@ -6,6 +6,7 @@ import type { Applied } from '../../storage/machine/machine.ts';
 import type { MemberContext } from '../context.ts';
 import type { LocalMember } from '../local-member.ts';
 import { type Deadline, withDeadline } from './deadline.ts';
+import { overfillsLease } from './lease-size.ts';
 import { Reserve } from './reserve.ts';
 
 type Parts = Pick<MemberContext, 'member' | 'background' | 'proposals' | 'reads'>;
@@ -25,6 +26,8 @@ export class Admission {
 
   /** Proposes a command, and resolves with its local result. Errors: as for `Member.propose`. */
   propose(body: CommandBody, deadline: Deadline, options?: CommandOptions): Promise<Applied> {
+    const { machine, budget } = this.#member;
+    if (overfillsLease(body, machine, budget.plan)) return Promise.reject(new StoreError('LEASE_TOO_LARGE'));
     if (this.#reserve?.covers(body)) return this.#reserve.propose(body, deadline, options);
     const { background } = this.#context;
     if (background.isMemoryShort && (costOf(body) > 0 || growsAuth(body)))

@@ -1,8 +1,8 @@
-import { keyBehind } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type { HashKVResponse, ResponseHeader } from '../../proto/gen/etcd.ts';
 import type { Backend, BackendView } from '../../storage/backend/backend.ts';
+import { piecesOf } from '../../storage/backend/pieces.ts';
 import type { HashKv } from '../../storage/machine/machine.ts';
 import type { Replica } from '../apply/replica.ts';
 
@@ -63,13 +63,6 @@ export async function hashRows(backend: Backend, hash: HashKv): Promise<void> {
 }
 
 async function feed(view: BackendView, hash: HashKv): Promise<void> {
-  let from: Uint8Array | undefined;
-  for (;;) {
-    const bounds = { limit: ROWS_PER_READ, maxBytes: BYTES_PER_READ };
-    const rows = await view.scan('revision', from === undefined ? bounds : { from, ...bounds });
+  for await (const rows of piecesOf(view, 'revision', { limit: ROWS_PER_READ, maxBytes: BYTES_PER_READ }))
     for (const { key, value } of rows) hash.row(key, value);
-    const last = rows.at(-1);
-    if (last === undefined) return;
-    from = keyBehind(last.key);
-  }
 }

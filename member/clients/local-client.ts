@@ -57,6 +57,7 @@ import { LocalCluster } from './local-cluster.ts';
 import { LocalWatchStream } from './local-watch.ts';
 import { type PlannedRead, runRead } from './planned-reads.ts';
 import { streamRange } from './range-stream.ts';
+import { shorterPage } from './shorter-page.ts';
 
 /**
  * Returns an in-process client with everything that the gRPC server offers. It is trusted and ignores credentials; use
@@ -95,7 +96,20 @@ class LocalClient implements KvClient {
     this.#isHealthCheck = isHealthCheck;
   }
 
-  async range(request: RangeRequest, options?: CallOptions): Promise<RangeResponse> {
+  range(request: RangeRequest, options?: CallOptions): Promise<RangeResponse> {
+    const response = this.#range(request, options);
+    if (request.limit <= 1 || options?.memory === undefined) return response;
+    return response.catch((error: unknown) => {
+      const page = shorterPage(request, error, (each) =>
+        this.#bytesOf({ case: 'requestRange', requestRange: each }, options),
+      );
+      if (page === undefined) throw error;
+      options.memory?.set('responses', 0);
+      return this.range(page, options);
+    });
+  }
+
+  async #range(request: RangeRequest, options?: CallOptions): Promise<RangeResponse> {
     checkRangeRequest(request);
     if (this.#isHealthCheck && request.serializable && !this.#member.isFounded)
       return { header: this.#member.header(0), kvs: [], more: false, count: 0 };

@@ -19,6 +19,13 @@ export type Plan<T> =
       readonly finish: (values: readonly Uint8Array[]) => Plan<T>;
     };
 
+/** The values that a read loads have exceeded the memory that it could claim. */
+export class ValuesDoNotFit extends StoreError {
+  constructor() {
+    super('TOO_MANY_REQUESTS');
+  }
+}
+
 type Reader = Pick<LocalMember, 'replica'>;
 
 export interface PlannedRead<T> {
@@ -82,7 +89,7 @@ async function fetch(
   { memory, reservedBytes = 0, plannedAt }: Omit<PlannedRead<unknown>, 'plan'> & { readonly plannedAt: number },
 ): Promise<readonly Uint8Array[]> {
   const claim = (bytes: number): void => {
-    if (bytes > 0 && memory?.take('responses', bytes) === false) throw new StoreError('TOO_MANY_REQUESTS');
+    if (bytes > 0 && memory?.take('responses', bytes) === false) throw new ValuesDoNotFit();
   };
   claim(2 * sizeOf(revisions) - reservedBytes);
   // A list must not push out the values that are in use.

@@ -38,7 +38,7 @@ export async function* streamRange(
       return;
     }
     yield { header: undefined, kvs, more: false, count: 0 };
-    const limit = Math.min(nextLimit(piece.limit, sizeOf(kvs)), wanted - sent);
+    const limit = Math.min(nextLimit(kvs.length, sizeOf(kvs)), wanted - sent);
     // This member already has the revision, so later pieces need no read barrier.
     const revision = request.revision > 0 ? request.revision : (first.header?.revision ?? 0);
     piece = { ...piece, key: `${keyOf(last)}\0`, limit, revision, serializable: true };

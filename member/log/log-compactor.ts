@@ -12,6 +12,8 @@ export interface LogCompactorOptions {
   readonly limits: MemberLimits;
   /** Returns the memory that the state leaves for the log and for calls. */
   readonly headroomBytes: () => number;
+  /** Returns the part of the memory limit for the log between two compactions. */
+  readonly logBytes: () => number;
   readonly onCompacted: (index: Index) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -64,7 +66,11 @@ export class LogCompactor {
     const { compactEveryBytes } = this.#options.limits;
     const { compactEveryShare, compactLeastBytes } = MEMBER_LIMITS;
     const { liveBytes } = this.#options.replica.machine.size();
-    return Math.min(compactEveryBytes, Math.max(compactLeastBytes, liveBytes * compactEveryShare));
+    return Math.min(
+      compactEveryBytes,
+      this.#options.logBytes(),
+      Math.max(compactLeastBytes, liveBytes * compactEveryShare),
+    );
   }
 
   async #compact(): Promise<void> {

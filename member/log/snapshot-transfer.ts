@@ -1,7 +1,6 @@
 import type { Index } from '../../base/brand.ts';
-import { sizeText } from '../../base/size-text.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { type Clock, type Disk, DiskError } from '../../io/interfaces.ts';
+import type { Clock, Disk } from '../../io/interfaces.ts';
 import type { RaftNode, Ready, SnapshotMeta } from '../../raft/types.ts';
 import type { BackendView } from '../../storage/backend/backend.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
@@ -9,7 +8,7 @@ import type { BackendDirectory } from '../../storage/snapshots/backend-directory
 import { removeStaleSnapshots } from '../../storage/snapshots/files.ts';
 import { type ReceivedSnapshot, SnapshotSink } from '../../storage/snapshots/sink.ts';
 import { SnapshotError } from '../../storage/snapshots/snapshot-error.ts';
-import { openSnapshotSource, type SnapshotSource } from '../../storage/snapshots/source.ts';
+import { SnapshotSource } from '../../storage/snapshots/source.ts';
 import type { Replica } from '../apply/replica.ts';
 import type { CheckedSnapshot } from '../driver.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
@@ -25,8 +24,6 @@ export interface SnapshotTransferOptions {
   readonly replica: Replica;
   /** See IncomingStateOptions. */
   readonly cacheBytes: number;
-  /** Returns the disk space that the file of an outgoing snapshot may take. */
-  readonly spareDiskBytes: () => Promise<number>;
   readonly onProgress: (index: number, doneBytes: number) => void;
   /** Reports whether the log continues from this index. */
   readonly isInLog: (index: Index) => boolean;
@@ -69,7 +66,7 @@ export class SnapshotTransfer {
   constructor(options: SnapshotTransferOptions) {
     this.#options = options;
     const { disk, dir, clusterId } = options;
-    this.#outgoing = removeStaleSnapshots(disk, dir).catch(() => undefined); // left by a killed process
+    this.#outgoing = removeStaleSnapshots(disk, dir).catch(() => undefined);
     this.#sink = new SnapshotSink({ clusterId, begin: () => this.#beginIncoming() });
   }
 
@@ -158,10 +155,7 @@ export class SnapshotTransfer {
     return this.readFor({ index: meta?.index ?? NEWEST, offset, maxBytes, minIndex: NEWEST });
   }
 
-  /**
-   * Like `read`, for any caller. Errors: SnapshotError if the local file is damaged; it is then removed, and the next
-   * read creates a new one.
-   */
+  /** Like `read`, for any caller. Errors: DiskError, after which the next read begins a new snapshot. */
   readFor(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
     const part = this.#outgoing.then(async () => {
       this.#cancelClosing();
@@ -173,7 +167,7 @@ export class SnapshotTransfer {
 
   async close(): Promise<void> {
     this.#cancelClosing();
-    await this.#source?.close(); // first, so that reads waiting for unwritten data fail
+    await this.#source?.close(); // first, so that a read in progress ends
     await this.#outgoing;
     this.#cancelClosing();
     await this.#closeSource();
@@ -193,7 +187,7 @@ export class SnapshotTransfer {
     }
   }
 
-  /** Removes the snapshot file once it is idle. It is as large as the store. */
+  /** Closes the snapshot once it is idle, because it pins old data on disk. */
   #closeWhenIdle(): void {
     if (this.#source === undefined) return;
     this.#cancelClosing = this.#options.clock.after(MEMBER_LIMITS.snapshotIdleMs, () => {
@@ -212,17 +206,13 @@ export class SnapshotTransfer {
   }
 
   async #make(): Promise<SnapshotSource> {
-    const { disk, dir, clusterId, replica, spareDiskBytes } = this.#options;
-    const [{ liveBytes }, spareBytes] = await Promise.all([replica.writer.size(), spareDiskBytes()]);
-    // A full disk would stop the leader too.
-    if (liveBytes > Math.max(0, spareBytes))
-      throw new DiskError('NO_SPACE', dir, `the snapshot needs ${sizeText(liveBytes)} of free disk space`);
+    const { clusterId, replica } = this.#options;
     const view = replica.writer.backend.view();
     const meta = await metaOf(view).catch(async (error: unknown) => {
       await view.close();
       throw error;
     });
-    return openSnapshotSource(disk, dir, view, { clusterId, meta });
+    return new SnapshotSource(view, { clusterId, meta });
   }
 
   async #closeSource(): Promise<void> {

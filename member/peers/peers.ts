@@ -31,6 +31,8 @@ export type PeerEvent =
       readonly reason: string;
       readonly wasConnected: boolean;
     }
+  /** The peer accepts this member's connections, but opens none to it. */
+  | { readonly type: 'peerCannotConnect'; readonly peer: bigint; readonly advice: string }
   | { readonly type: 'refused'; readonly remote: string; readonly reason: string };
 
 /** Traffic counters for one peer. */
@@ -99,6 +101,8 @@ export class Peers {
   #closed = false;
   /** Bytes received by member. An entry is removed with the member's links. */
   readonly #received = new Map<bigint, number>();
+  /** Cancels the wait for each connected peer's own connection. */
+  readonly #expected = new Map<MemberId, () => void>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -295,15 +299,29 @@ export class Peers {
       onFrame: handlers.onAnswer,
       onOpen: ({ roundTripMs }) => {
         down = false;
-        if (handlers.reportsFacts) onEvent({ type: 'connected', peer: id, roundTripMs });
+        if (!handlers.reportsFacts) return;
+        onEvent({ type: 'connected', peer: id, roundTripMs });
+        this.#expectConnection(id);
       },
       onDown: (reason, wasOpen) => {
+        if (handlers.reportsFacts) this.#expected.get(id)?.();
         handlers.onDown(wasOpen ? address : undefined);
         if (wasOpen) onUnreachable(id);
         if (handlers.reportsFacts && !down) onEvent({ type: 'disconnected', peer: id, reason, wasConnected: wasOpen });
         down = true;
       },
     });
+  }
+
+  /** Reports a peer that sends nothing although it runs. Peers probe each other every second. */
+  #expectConnection(id: MemberId): void {
+    const { clock, self, onEvent } = this.#options;
+    const receivedBytes = this.#received.get(id);
+    const advice = `let it connect to ${self.addresses.join(' or ')}: check the firewalls and the advertised peer URLs`;
+    const check = (): void => {
+      if (this.#received.get(id) === receivedBytes) onEvent({ type: 'peerCannotConnect', peer: id, advice });
+    };
+    this.#expected.set(id, clock.after(PEER_LIMITS.oneWayMs, check));
   }
 
   async #checkExit(id: MemberId, address: string): Promise<void> {
@@ -329,6 +347,8 @@ export class Peers {
     this.#strangers.delete(id);
     this.#peers.delete(id);
     this.#received.delete(id);
+    this.#expected.get(id)?.();
+    this.#expected.delete(id);
     peer.control.close();
     peer.bulk.close();
     peer.calls.failAll();

@@ -103,7 +103,7 @@ async function* livePieces(
 ): AsyncGenerator<readonly BackendRow[], void> {
   const view = backend.view({ isLive: true });
   try {
-    yield* piecesOf(view, space, from);
+    yield* piecesOf(view, space, from && { from });
   } finally {
     await view.close();
   }

@@ -7,11 +7,11 @@ import { byFirst, chainsOf } from '../../backup/chains.ts';
 import type { Base, Point, Segment } from '../../backup/format/names.ts';
 import { Replay } from '../../backup/read/replay.ts';
 import { memoryBackend } from '../../backup/read/restore.ts';
-import { EMPTY_BYTES, keyBehind } from '../../base/bytes.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
+import { piecesOf } from '../../storage/backend/pieces.ts';
 import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { openArchive } from './open.ts';
 import { keysIn } from './sorted-keys.ts';
@@ -132,8 +132,7 @@ function* batchesOf(segments: readonly Segment[]): Generator<readonly Segment[]>
 async function changesByKey(backend: Backend, signal: AbortSignal): Promise<ReadonlyMap<string, readonly Change[]>> {
   const byKey = new Map<string, Change[]>();
   const view = backend.view();
-  for (let from: Uint8Array = EMPTY_BYTES; ; await giveWay(signal)) {
-    const rows = await view.scan('revision', { from, ...STEP });
+  for await (const rows of piecesOf(view, 'revision', STEP)) {
     for (const row of rows) {
       const at = decodeRevisionKey(row.key);
       if (at === undefined || row.value.length === 0) continue;
@@ -142,9 +141,7 @@ async function changesByKey(backend: Backend, signal: AbortSignal): Promise<Read
       changes.push({ key, revision: at.main, value: at.tombstone ? undefined : valueBuffer({ value }) });
       byKey.set(key, changes);
     }
-    const last = rows.at(-1);
-    if (last === undefined) break;
-    from = keyBehind(last.key);
+    await giveWay(signal);
   }
   await view.close();
   return byKey;

@@ -27,6 +27,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'slowProcess',
   'removed',
   'peerSeceded',
+  'peerCannotConnect',
   'snapshotFailed',
   'repaired',
   'alarm',

@@ -94,6 +94,7 @@ export async function prepareMember(
     freeDiskBytes,
     processMemory,
     memoryLimitBytes: limitBytes,
+    ...(io.memoryLimitBytes === undefined && { readMemoryLimit: memoryLimitBytes }),
     soon: (run) => void setImmediate(run),
     expectMessage: () => polling.expect(),
     ...io,

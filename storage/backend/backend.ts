@@ -76,6 +76,8 @@ export interface Backend {
   reclaim(space: Keyspace, range: BackendRange): Promise<void>;
   /** Returns the last key of each extent in order. An extent is a range of synced rows that shares no file with others. */
   extents(space: Keyspace): readonly Uint8Array[];
+  /** Like `sync`, and keeps the next few writes from joining extents that they do not touch. */
+  seal(): Promise<void>;
   /** Resolves when no view is open. */
   unread(): Promise<void>;
   close(): Promise<void>;

@@ -90,6 +90,10 @@ class CheckedBackend implements Backend {
     return this.#reportDamage(() => this.#inner.sync());
   }
 
+  seal(): Promise<void> {
+    return this.#reportDamage(() => this.#inner.seal());
+  }
+
   size(): Promise<BackendSize> {
     return this.#inner.size();
   }

@@ -30,8 +30,6 @@ export const BACKEND_LIMITS = {
   /** A database is deleted in steps of about this size, with a pause after each. */
   removedAtOnceBytes: 16 * 1024 * 1024,
   removePauseMs: 10,
-  /** Table files RocksDB keeps open. */
-  maxOpenFiles: 512,
   /** Bytes and rows to read per call during a full scan. Each call blocks the event loop. */
   scanBytes: 256 * 1024,
   scanRows: 4096,

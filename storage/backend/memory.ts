@@ -228,6 +228,10 @@ class MemoryBackend implements Backend {
     await this.#queue.add([], true);
   }
 
+  seal(): Promise<void> {
+    return this.sync();
+  }
+
   async storedBytes(space: Keyspace, range: BackendRange): Promise<number> {
     await this.#pause();
     const [from, to] = this.#state.keys.range(space, range).map(byteString);

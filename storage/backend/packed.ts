@@ -143,6 +143,11 @@ class PackedBackend implements Backend {
     await this.#inner.sync();
   }
 
+  async seal(): Promise<void> {
+    await this.#rewriting;
+    await this.#inner.seal();
+  }
+
   size(): Promise<BackendSize> {
     return this.#inner.size();
   }

@@ -1,20 +1,25 @@
-import { keyBehind } from '../../base/bytes.ts';
-import type { BackendRow, BackendView, Keyspace } from './backend.ts';
+import { EMPTY_BYTES, keyBehind } from '../../base/bytes.ts';
+import type { BackendRange, BackendRow, BackendView, Keyspace } from './backend.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 
-const BOUNDS = { limit: BACKEND_LIMITS.scanRows, maxBytes: BACKEND_LIMITS.scanBytes } as const;
+/** A range, and the size of each piece of it. */
+export interface Pieces extends BackendRange {
+  readonly limit?: number;
+  readonly maxBytes?: number;
+}
 
-/** Yields the rows of a keyspace from `start` on, in order and in pieces of a bounded size. Errors: DiskError. */
+/** Yields the rows of a keyspace, in order and in pieces of a bounded size. Errors: DiskError. */
 export async function* piecesOf(
-  view: BackendView,
+  view: Pick<BackendView, 'scan'>,
   space: Keyspace,
-  start: Uint8Array = new Uint8Array(0),
+  { from: start = EMPTY_BYTES, ...rest }: Pieces = {},
 ): AsyncGenerator<readonly BackendRow[], void> {
+  const bounds = { limit: BACKEND_LIMITS.scanRows, maxBytes: BACKEND_LIMITS.scanBytes, ...rest };
   for (let from = start; ; ) {
-    const rows = await view.scan(space, { from, ...BOUNDS });
+    const rows = await view.scan(space, { from, ...bounds });
     const last = rows.at(-1);
     if (last === undefined) return;
-    yield rows;
     from = keyBehind(last.key);
+    yield rows;
   }
 }

@@ -1,5 +1,6 @@
 import type { RocksDatabase, Store, Transaction } from '@harperfast/rocksdb-js';
 import { DiskError } from '../../io/interfaces.ts';
+import { planDescriptors } from '../../io/node/descriptors.ts';
 import type { KeyOrder } from './backend.ts';
 import { STRANGE } from './keyspaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';
@@ -58,7 +59,7 @@ export async function openDatabase(
       writeBufferSize: options.writeBufferBytes ?? BACKEND_LIMITS.writeBufferBytes,
       maxWriteBufferNumber: BACKEND_LIMITS.writeBuffers,
       maxWriteBufferSizeToMaintain: 1, // conflict history is not used
-      maxOpenFiles: BACKEND_LIMITS.maxOpenFiles,
+      maxOpenFiles: planDescriptors().databaseFiles,
       bloomFilterBitsPerKey: 0, // nearly all reads are range scans
       parallelismThreads: BACKEND_LIMITS.backgroundThreads,
       infoLogLevel: 2, // warnings

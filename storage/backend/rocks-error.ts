@@ -3,7 +3,7 @@ import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 
 /** RocksDB reports errors only as text (Status::ToString). */
 const CODE_OF: readonly (readonly [RegExp, DiskErrorCode])[] = [
-  [/No space left|NoSpace/i, 'NO_SPACE'],
+  [/No space left|NoSpace|Disk quota exceeded/i, 'NO_SPACE'],
   [/corruption|checksum mismatch/i, 'CORRUPT'],
   // A file that the database refers to is gone. RocksDB opens a blob file only when it is first read.
   [/for random read: .*\.(blob|sst): No such file/, 'CORRUPT'],

@@ -20,7 +20,7 @@ import { LookupQueue } from './lookup-queue.ts';
 import { removeDatabase } from './remove-database.ts';
 import { type OpenDatabase, openDatabase, type RocksOptions } from './rocks-database.ts';
 import { toBackendError } from './rocks-error.ts';
-import { extentEnds } from './rocks-extents.ts';
+import { extentEnds, loneNewFiles } from './rocks-extents.ts';
 import { RocksView } from './rocks-view.ts';
 import { WriteQueue } from './write-queue.ts';
 
@@ -137,8 +137,18 @@ class RocksBackend implements Backend {
   }
 
   extents(space: Keyspace): readonly Uint8Array[] {
-    const tables = this.#callSync(() => this.#familyOf(space).getDBProperty('rocksdb.sstables') ?? '');
-    return extentEnds(tables).flatMap((end) => (this.#keys.isIn(space, end) ? [end.subarray(1)] : []));
+    return extentEnds(this.#tablesOf(space)).flatMap((end) => (this.#keys.isIn(space, end) ? [end.subarray(1)] : []));
+  }
+
+  /** RocksDB merges the small files of level 0, however far apart their keys are. It moves these without rewriting them. */
+  async seal(): Promise<void> {
+    await this.sync();
+    for (const [start, end] of loneNewFiles(this.#tablesOf('revision')))
+      await this.#call(() => this.#open.revisions.compact({ start, end }));
+  }
+
+  #tablesOf(space: Keyspace): string {
+    return this.#callSync(() => this.#familyOf(space).getDBProperty('rocksdb.sstables') ?? '');
   }
 
   async size(): Promise<BackendSize> {

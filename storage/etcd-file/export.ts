@@ -1,7 +1,8 @@
-import { byteString, bytesOf, compareBytes, keyBehind, prefixEnd, utf8Bytes } from '../../base/bytes.ts';
+import { byteString, bytesOf, compareBytes, prefixEnd, utf8Bytes } from '../../base/bytes.ts';
 import { decodeConfRow } from '../../proto/gen/command.ts';
 import { decodeMember, type Member } from '../../proto/gen/etcd.ts';
 import type { BackendView, Keyspace } from '../backend/backend.ts';
+import { piecesOf } from '../backend/pieces.ts';
 import { META, readApplied, removedIdOf } from '../machine/rows.ts';
 import { etcdRevisionKey, readUint64 } from '../mvcc/revision-key.ts';
 import type { BoltBucket, BoltRow } from './bolt-writer.ts';
@@ -127,19 +128,8 @@ function isAuthBucket(name: EtcdBucket): boolean {
 }
 
 /** Yields the rows of a keyspace whose keys start with `prefix`. The last byte of `prefix` must be below 0xff. */
-async function* scan(
-  view: BackendView,
-  space: Keyspace,
-  prefix?: Uint8Array,
-): AsyncGenerator<readonly BoltRow[], void> {
+function scan(view: BackendView, space: Keyspace, prefix?: Uint8Array): AsyncGenerator<readonly BoltRow[], void> {
   const { scanRows: limit, scanBytes: maxBytes } = ETCD_FILE_LIMITS;
-  const end = prefix === undefined ? {} : { to: bytesOf(prefixEnd(byteString(prefix))) };
-  let from = prefix ?? new Uint8Array(0);
-  for (;;) {
-    const rows = await view.scan(space, { from, limit, maxBytes, ...end });
-    const last = rows.at(-1);
-    if (last === undefined) return;
-    from = keyBehind(last.key);
-    yield rows;
-  }
+  const range = prefix && { from: prefix, to: bytesOf(prefixEnd(byteString(prefix))) };
+  return piecesOf(view, space, { ...range, limit, maxBytes });
 }

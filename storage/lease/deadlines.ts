@@ -18,9 +18,6 @@ export class Deadlines {
   readonly #byId = new Map<bigint, Deadline>();
   #heap = new Heap<Deadline>(isBefore);
   #active = false;
-  /** Revokes that may still be proposed in the second that started at `#secondMs`. */
-  #budget: number = LEASE_LIMITS.maxRevokesPerSecond;
-  #secondMs = 0;
 
   /**
    * Called when this member becomes leader. Every lease gets its full TTL plus `extendMs`, the election timeout, during
@@ -32,7 +29,6 @@ export class Deadlines {
   ): void {
     this.demote();
     this.#active = true;
-    this.#secondMs = options.nowMs;
     for (const { id, ttlSeconds } of leases) this.#add(id, ttlSeconds, options.nowMs + options.extendMs);
   }
 
@@ -86,21 +82,13 @@ export class Deadlines {
     return deadline === undefined ? undefined : deadline.atMs - nowMs;
   }
 
-  /**
-   * Returns up to `limit` leases to revoke now, rate-limited by LEASE_LIMITS. A lease is returned again after
-   * `revokeRetryMs` unless `revoked` is called.
-   */
+  /** Returns up to `limit` leases to revoke now. A lease is returned again after `revokeRetryMs` unless it is revoked. */
   expired(nowMs: number, limit: number): readonly bigint[] {
-    if (nowMs - this.#secondMs >= 1000) {
-      this.#secondMs = nowMs;
-      this.#budget = LEASE_LIMITS.maxRevokesPerSecond;
-    }
     const ids: bigint[] = [];
-    while (ids.length < limit && this.#budget > 0) {
+    while (ids.length < limit) {
       const { first } = this.#heap;
       if (first === undefined || first.wakeMs > nowMs) break;
       ids.push(first.id);
-      this.#budget--;
       this.#wake(first, nowMs + LEASE_LIMITS.revokeRetryMs);
     }
     return ids;

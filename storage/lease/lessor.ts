@@ -64,6 +64,11 @@ export class Lessor {
     return lease === undefined ? undefined : { grantedTtlSeconds: lease.ttlSeconds, keys: [...lease.keys].sort() };
   }
 
+  /** Returns the attached keys without sorting them. */
+  keysOf(id: bigint): ReadonlySet<string> | undefined {
+    return this.#leases.get(id)?.keys;
+  }
+
   /** Returns the granted TTL without listing the keys. */
   ttlSeconds(id: bigint): number | undefined {
     return this.#leases.get(id)?.ttlSeconds;

@@ -2,8 +2,6 @@
 export const LEASE_LIMITS = {
   /** A grant with a larger TTL fails with LEASE_TTL_TOO_LARGE (etcd's MaxLeaseTTL). */
   maxTtlSeconds: 9_000_000_000,
-  /** Maximum revokes of expired leases that the leader proposes per second (etcd's leaseRevokeRate). The rest wait. */
-  maxRevokesPerSecond: 1000,
   /** A proposed revoke that was not applied is proposed again after this delay. */
   revokeRetryMs: 3000,
   /** The memory of a lease, with its deadline and the garbage of its restore, and of an attached key besides its name. */

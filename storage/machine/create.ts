@@ -200,6 +200,10 @@ export class ReplicatedMachine implements Machine {
     return this.#state.lessor.get(id);
   }
 
+  leaseKeys(id: bigint): ReadonlySet<string> | undefined {
+    return this.#state.lessor.keysOf(id);
+  }
+
   leaseIds(): readonly bigint[] {
     return this.#state.lessor.ids();
   }

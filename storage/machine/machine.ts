@@ -179,6 +179,8 @@ export interface Machine {
   isWanted(key: Uint8Array, value: Uint8Array): boolean;
 
   lease(id: bigint): { readonly grantedTtlSeconds: number; readonly keys: readonly string[] } | undefined;
+  /** Unlike `lease`, it takes constant time. */
+  leaseKeys(id: bigint): ReadonlySet<string> | undefined;
   leaseIds(): readonly bigint[];
   /**
    * Returns the authorization error (storage/auth/authorize.ts) that the command would get now as `identity`, if any.

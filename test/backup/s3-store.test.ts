@@ -122,6 +122,16 @@ test('every upload has the checksum for Object Lock, and every new object the he
   );
 });
 
+test('an upload whose completion got no response counts if its object exists', async (t) => {
+  const begun = xml('<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>');
+  const lost: Respond = (response) => response.destroy();
+  const gone: Respond = (response) => response.writeHead(404).end('<Error><Code>NoSuchUpload</Code></Error>');
+  const listed = xml('<ListBucketResult><Contents><Key>large</Key><Size>1</Size></Contents></ListBucketResult>');
+  const { store, seen } = await scripted(t, [begun, ok, ok, lost, gone, listed]);
+  await store.put('large', [Buffer.alloc(S3_LIMITS.partBytes + 1)]);
+  assert.equal(seen.length, 6);
+});
+
 test("S3 moves to the bucket's region once per request, stays there, and ignores any location", async (t) => {
   const moved =
     (status: number, region: string): Respond =>

@@ -25,6 +25,7 @@ async function longestLog(liveBytes: number, entryBytes: number): Promise<{ byte
     },
     limits: MEMBER_LIMITS,
     headroomBytes: () => Number.POSITIVE_INFINITY,
+    logBytes: () => Number.POSITIVE_INFINITY,
     onCompacted: () => undefined,
     onFailure: (error: unknown) => assert.fail(String(error)),
   };

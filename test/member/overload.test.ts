@@ -169,6 +169,7 @@ class HeldBackends implements BackendStore {
       size: () => inner.size(),
       storedBytes: (space, range) => inner.storedBytes(space, range),
       reclaim: (space, range) => inner.reclaim(space, range),
+      seal: () => inner.seal(),
       extents: (space) => inner.extents(space),
       unread: () => inner.unread(),
       close: () => inner.close(),

@@ -41,7 +41,6 @@ async function memberWith(puts: number) {
     backend: backends.backend,
   };
   const refused: string[] = [];
-  const space = { bytes: Number.POSITIVE_INFINITY };
   const replica = {
     machine: world.machine,
     writer: { backend: backends.backend, size: () => backends.backend.size() },
@@ -57,12 +56,11 @@ async function memberWith(puts: number) {
     backends,
     replica,
     cacheBytes: 200,
-    spareDiskBytes: async () => space.bytes,
     onProgress: () => undefined,
     isInLog: () => true,
     onRefused: ({ message }) => refused.push(message),
   });
-  return { disk, clock, transfer, world, refused, space, machine: () => state.machine };
+  return { disk, clock, transfer, world, refused, backend: backends.backend, machine: () => state.machine };
 }
 
 type TestMember = Awaited<ReturnType<typeof memberWith>>;
@@ -92,10 +90,9 @@ test('a snapshot is installed with its machine as it was', async () => {
   assert.deepEqual(here.lease(7n), there.lease(7n));
 });
 
-test('a snapshot file is removed when it has not been read for a while', async () => {
+test('a snapshot releases its view when it has not been read for a while', async () => {
   const leader = await memberWith(100);
   const part = await leader.transfer.readFor(FROM_START);
-  assert.equal((await leader.disk.list(SNAPSHOTS)).length, 1);
   leader.clock.pass(MEMBER_LIMITS.snapshotIdleMs - 1);
   const next = { ...FROM_START, index: part?.meta.index ?? FROM_START.index, offset: CHUNK_BYTES };
   assert.ok((await leader.transfer.readFor(next)) !== undefined);
@@ -103,7 +100,7 @@ test('a snapshot file is removed when it has not been read for a while', async (
   assert.ok((await leader.transfer.readFor(next)) !== undefined);
   leader.clock.pass(MEMBER_LIMITS.snapshotIdleMs);
   assert.equal(await leader.transfer.readFor(next), undefined);
-  assert.deepEqual(await leader.disk.list(SNAPSHOTS), []);
+  await leader.backend.unread();
   assert.ok((await leader.transfer.readFor(FROM_START)) !== undefined, 'the next follower gets a new one');
   await leader.transfer.close();
   assert.equal(leader.clock.timers, 0);
@@ -147,15 +144,4 @@ test('a received state caches only its share of values, and counts until it is i
   assert.ok(follower.machine().memory().values <= 200 && follower.machine().cacheState().uncachedBytes > 0);
   const [there, here] = [leader.world.machine, follower.machine()];
   assert.deepEqual([here.applied, here.size(), here.lease(7n)], [there.applied, there.size(), there.lease(7n)]);
-});
-
-test('a snapshot that would fill the disk is not begun', async () => {
-  const [leader, follower] = [await memberWith(100), await memberWith(0)];
-  leader.space.bytes = 1000;
-  await assert.rejects(send(leader, follower), {
-    code: 'NO_SPACE',
-    message: /the snapshot needs .* of free disk space/,
-  });
-  leader.space.bytes = 1e6;
-  assert.equal((await send(leader, follower))?.isWhole, true);
 });

@@ -174,6 +174,40 @@ test('without space for a copy, dead rows are deleted in place', { timeout: 30_0
   }
 });
 
+test('beside a writer, a nearly full disk is freed in steps that each fit', { timeout: 120_000 }, async () => {
+  const cluster = await RealCluster.create(1, { limits: { minFreeDiskBytes: MIB } });
+  const config = cluster.config('m1');
+  const backendDir = join(config.dataDir, 'backend');
+  const spareBytes = 30 * MIB;
+  /** The size of the files that each reclaim has written. */
+  const written: number[] = [];
+  const store = noting([], async (reclaim) => {
+    const before = await readdir(backendDir, { recursive: true });
+    await reclaim();
+    written.push(await bytesIn(backendDir, before));
+  });
+  try {
+    const io = { ...realIo(), backends: store, freeDiskBytes: async () => spareBytes };
+    cluster.members.set('m1', await startMember(config, io));
+    await cluster.leader();
+    const client = cluster.client('m1');
+    const value = randomBytes(100_000);
+    for (let i = 0; i < 800; i++) await client.put({ ...EMPTY_PUT_REQUEST, key: `${i % 3}/${i}`, value });
+    const { header } = await client.deleteRange({ key: '0/', rangeEnd: '00', prevKv: false });
+    let isCompacted = false;
+    const compaction = client.compact({ revision: header?.revision ?? 0, physical: true }).finally(() => {
+      isCompacted = true;
+    });
+    while (!isCompacted) await client.put({ ...EMPTY_PUT_REQUEST, key: 'lease' });
+    await compaction;
+    assert.ok(written.length > 2 && Math.max(...written) < spareBytes, `${written}`);
+    assert.ok((await bytesIn(backendDir)) < 60 * MIB);
+    assert.equal((await client.range({ ...EMPTY_RANGE_REQUEST, key: '0', rangeEnd: '3', countOnly: true })).count, 533);
+  } finally {
+    await cluster.destroy();
+  }
+});
+
 for (const failing of ['open', 'write', 'sync'] as const)
   test(`a copy whose ${failing} fails changes nothing`, { timeout: 30_000 }, async () => {
     const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0 } });
@@ -222,7 +256,7 @@ function withoutRoom(failing: 'open' | 'write' | 'sync'): BackendStore {
 }
 
 /** RocksDB, with the ranges that are released as a whole recorded in `pieces`. */
-function noting(pieces: BackendRange[]): BackendStore {
+function noting(pieces: BackendRange[], around = (run: () => Promise<void>) => run()): BackendStore {
   const store = rocksStore(nodeDisk);
   return {
     ...store,
@@ -231,7 +265,7 @@ function noting(pieces: BackendRange[]): BackendStore {
       const reclaim = backend.reclaim.bind(backend);
       backend.reclaim = async (space, range) => {
         pieces.push(range);
-        await reclaim(space, range);
+        await around(() => reclaim(space, range));
       };
       return backend;
     },
@@ -248,9 +282,9 @@ async function rowsIn(cluster: RealCluster): Promise<number> {
   return rows.length;
 }
 
-/** The size of the files in the directory. */
-async function bytesIn(dir: string): Promise<number> {
-  const entries = await readdir(dir, { recursive: true });
+/** The size of the files in the directory, apart from `except`. */
+async function bytesIn(dir: string, except: readonly string[] = []): Promise<number> {
+  const entries = (await readdir(dir, { recursive: true })).filter((entry) => !except.includes(entry));
   const sizes = await Promise.all(entries.map((entry) => stat(join(dir, entry)).catch(() => undefined)));
   return sizes.reduce((sum, each) => sum + (each?.isFile() ? each.size : 0), 0);
 }

@@ -69,7 +69,7 @@ test('whichever extents a sweep leaves out, and wherever it stops, no key change
       onBytes: () => undefined,
     });
     const freeBytes = MEMBER_LIMITS.leastSweepBytes + prng.pick([1000, 7000, 100_000]);
-    const neededBytes = await sweep.byExtents(async () => freeBytes);
+    const neededBytes = await sweep.byExtents({ freeBytes: async () => freeBytes, withoutWrites: (work) => work() });
     const { machine } = await restoreMachine(state.backend, {});
     assert.deepEqual(keysOf(machine), keysOf(state.machine), `seed ${seed}`);
     if (steps < 0) continue;

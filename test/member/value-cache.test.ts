@@ -154,10 +154,61 @@ test('no request makes a member load more than its memory', TIMEOUT, async () =>
   ];
   await client.deleteRange({ ...ALL, prevKv: false });
   await client.put({ ...EMPTY_PUT_REQUEST, key: 'z' });
-  assert.match((await received(all, 1)).at(-1)?.cancelReason ?? '', /previous values of one revision are too large/);
+  const cancellation = (await received(all, 1)).at(-1);
+  assert.match(cancellation?.cancelReason ?? '', /previous values of one revision are too large/);
+  assert.equal(cancellation?.compactRevision, 27, 'clientv3 reports only a cancellation that has one');
   assert.equal((await received(plain, 24)).flatMap(({ events }) => events).length, 24);
   assert.equal((await received(other, 1)).at(-1)?.canceled, false);
   assert.ok(member.replica.writer.readRows < 16);
+});
+
+test('a page that does not fit is shortened, also at an old revision; a whole range is not', TIMEOUT, async () => {
+  const { member, client } = await alone(0, 16 * MIB);
+  for (let i = 0; i < 200; i++) await put(client, i, i, MIB / 16);
+  const { revision: earlier } = member.machine;
+  const list = async (revision: number): Promise<readonly (number | undefined)[]> => {
+    const fills: (number | undefined)[] = [];
+    for (let more = true; more; ) {
+      const memory = member.budget.claim();
+      const page = await client.range({ ...ALL, key: nameOf(fills.length), limit: 10_000, revision }, { memory });
+      memory.close();
+      assert.equal(page.count, 200 - fills.length);
+      fills.push(...page.kvs.map(fillOf));
+      ({ more } = page);
+    }
+    return fills;
+  };
+  const all = times(200, (i) => i);
+  assert.deepEqual(await list(0), all);
+  await assert.rejects(client.range(ALL, { memory: member.budget.claim() }), { code: 'RESPONSE_TOO_LARGE' });
+  for (let i = 0; i < 200; i++) await put(client, i, 0, 1);
+  assert.deepEqual(await list(earlier), all);
+});
+
+test('a lease takes no more keys than its expiry can delete', TIMEOUT, async () => {
+  const { client } = await alone(0, 16 * MIB);
+  const { ID: lease } = await client.leaseGrant({ ID: 0n, TTL: 600 });
+  const attach = (i: number) => op.put({ ...EMPTY_PUT_REQUEST, key: nameOf(i), lease });
+  for (let first = 0; first < 2800; first += 100)
+    await client.txn(
+      txn(
+        [],
+        times(100, (i) => attach(first + i)),
+      ),
+    );
+  await assert.rejects(client.txn(txn([], [attach(2800)])), { code: 'LEASE_TOO_LARGE' });
+  await assert.rejects(client.put({ ...EMPTY_PUT_REQUEST, key: 'z', lease }), { code: 'LEASE_TOO_LARGE' });
+  assert.equal((await client.txn(txn([], [attach(0)]))).succeeded, true);
+});
+
+test('a memory limit that is lowered in place shrinks the cache', TIMEOUT, async () => {
+  const cluster = await RealCluster.create(1);
+  const io = { ...realIo(), memoryLimitBytes: 1024 * MIB, readMemoryLimit: () => 32 * MIB };
+  const member = await startMember(cluster.config('m1'), io);
+  cluster.members.set('m1', member);
+  await cluster.leader();
+  for (let i = 0; i < 40; i++) await put(localClient(member), i, i, MIB / 2);
+  await until(() => member.budget.plan.limitBytes === 32 * MIB && member.machine.memory().values < 10 * MIB);
 });
 
 test('a watcher is cancelled if its previous values are within the headroom, but never fit', TIMEOUT, async () => {

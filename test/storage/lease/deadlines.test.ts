@@ -48,22 +48,12 @@ test('a revoke that was not committed is retried', () => {
   assert.deepEqual(deadlines.expired(2000 + LEASE_LIMITS.revokeRetryMs, 10), [1n]);
 });
 
-test('leases that expire together are revoked at the rate limit', () => {
-  const many = Array.from({ length: 2500 }, (_, i) => [BigInt(i + 1), 1] as const);
-  const deadlines = leading(many);
-  let now = 2000;
-  const perSecond: number[] = [];
-  for (; perSecond.length < 4; now += 1000) {
-    let revoked = 0;
-    for (let part = 0; part < 4; part++) {
-      for (const id of deadlines.expired(now + part * 250, 400)) {
-        deadlines.revoked(id);
-        revoked++;
-      }
-    }
-    perSecond.push(revoked);
-  }
-  assert.deepEqual(perSecond, [1000, 1000, 500, 0]);
+test('leases that expire together are returned in portions', () => {
+  const deadlines = leading(Array.from({ length: 2500 }, (_, i) => [BigInt(i + 1), 1] as const));
+  assert.deepEqual(
+    [1, 2, 3, 4].map(() => deadlines.expired(2000, 1000).length),
+    [1000, 1000, 500, 0],
+  );
 });
 
 test('only the leader tracks deadlines', () => {

@@ -4,17 +4,17 @@ import type { Index, MemberId, Term } from '../../../base/brand.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import { SimDisk } from '../../../chaos/sim/disk.ts';
-import { type Disk, DiskError } from '../../../io/interfaces.ts';
+import type { Disk } from '../../../io/interfaces.ts';
 import type { SnapshotMeta } from '../../../raft/types.ts';
 import type { Backend, BackendOp } from '../../../storage/backend/backend.ts';
 import { KEYSPACES } from '../../../storage/backend/keyspaces.ts';
 import { MemoryBackends } from '../../../storage/backend/memory.ts';
 import { BackendDirectory } from '../../../storage/snapshots/backend-directory.ts';
-import { removeStaleSnapshots, snapshotPath } from '../../../storage/snapshots/files.ts';
+import { removeStaleSnapshots } from '../../../storage/snapshots/files.ts';
 import type { IncomingBackend } from '../../../storage/snapshots/incoming-backend.ts';
 import { SnapshotSink, type SnapshotTarget } from '../../../storage/snapshots/sink.ts';
 import { SnapshotError } from '../../../storage/snapshots/snapshot-error.ts';
-import { openSnapshotSource, type SnapshotSource } from '../../../storage/snapshots/source.ts';
+import { SnapshotSource } from '../../../storage/snapshots/source.ts';
 
 const SNAPSHOTS = '/data/snap';
 const DATABASE = '/data/db';
@@ -42,9 +42,8 @@ async function backendWith(ops: readonly BackendOp[]): Promise<Backend> {
 }
 
 async function sourceOf(ops: readonly BackendOp[], index = 9): Promise<SnapshotSource> {
-  const disk = new SimDisk({ prng: new Prng(1) });
   const view = (await backendWith(ops)).view();
-  return openSnapshotSource(disk, SNAPSHOTS, view, { clusterId: CLUSTER, meta: metaAt(index) });
+  return new SnapshotSource(view, { clusterId: CLUSTER, meta: metaAt(index) });
 }
 
 /** All of it. */
@@ -136,60 +135,21 @@ test('a chunk may be read again at any offset, by several followers', async () =
   assert.deepEqual(await source.read(all.length, 100).then(({ data, done }) => [data.length, done]), [0, true]);
 });
 
-test('a snapshot is read while it is written', async () => {
-  let release = (): void => undefined;
-  const held = new Promise<void>((resolve) => {
-    release = resolve;
-  });
-  const view = (await backendWith(rowsOf(5, 1_500_000))).view();
-  const slow = {
-    scan: async (...[space, bounds]: Parameters<typeof view.scan>) => {
-      if (space === 'auth') await held; // the last
-      return view.scan(space, bounds);
-    },
-    close: () => view.close(),
-  };
-  const disk = new SimDisk({ prng: new Prng(1) });
-  const source = await openSnapshotSource(disk, SNAPSHOTS, slow as never, { clusterId: CLUSTER, meta: metaAt(9) });
-  assert.equal((await source.read(0, 100_000)).data.length, 100_000, 'the end is not written yet');
-  const all = bytesOf(source);
-  release();
-  assert.ok((await all).length > 7_500_000);
+test('reads at any offsets return the same bytes, whatever is written meanwhile', async () => {
+  const rows = rowsOf(900, 10_000);
+  const all = await bytesOf(await sourceOf(rows));
+  const backend = await backendWith(rows);
+  const source = new SnapshotSource(backend.view(), { clusterId: CLUSTER, meta: metaAt(9) });
+  await backend.write([{ op: 'delete', space: 'revision', key: Buffer.from('key-5') }]);
+  const prng = new Prng(1);
+  for (let i = 0; i < 60; i++) {
+    const [offset, maxBytes] = [prng.between(0, all.length), prng.pick([1, 70_000, 2_500_000])];
+    const { data, done } = await source.read(offset, maxBytes);
+    assert.ok(Buffer.from(data).equals(all.subarray(offset, offset + maxBytes)), `${maxBytes} bytes at ${offset}`);
+    assert.equal(done, offset + maxBytes >= all.length);
+  }
   await source.close();
-  assert.deepEqual(await disk.list(SNAPSHOTS), [], 'it is removed when nobody needs it any more');
-});
-
-test('closing a snapshot ends the reads that wait for it', async () => {
-  const view = (await backendWith(rowsOf(50, 50))).view();
-  let release = (): void => undefined;
-  const held = new Promise<void>((resolve) => {
-    release = resolve;
-  });
-  const slow = { scan: () => held.then(() => []), close: () => view.close() };
-  const disk = new SimDisk({ prng: new Prng(1) });
-  const source = await openSnapshotSource(disk, SNAPSHOTS, slow as never, { clusterId: CLUSTER, meta: metaAt(9) });
-  const refused = assert.rejects(source.read(0, 1000), { code: 'CLOSED' });
-  const closed = source.close();
-  await refused;
-  release();
-  await closed;
-});
-
-test('the sender never sends a byte of its file that differs from what it wrote', async () => {
-  const disk = new SimDisk({ prng: new Prng(1) });
-  const backend = await backendWith(rowsOf(5000, 50));
-  const header = { clusterId: CLUSTER, meta: metaAt(9) };
-  const source = await openSnapshotSource(disk, SNAPSHOTS, backend.view(), header);
-  await bytesOf(source);
-  const [file] = disk.files();
-  const at = 200_000;
-  await source.read(at - 10, 20);
-  disk.rot(file?.path ?? '', at, 4);
-  await assert.rejects(source.read(at - 10, 20), hasCode('CORRUPT'));
-  assert.equal((await source.read(0, 65_536)).data.length, 65_536, 'what is whole is given out');
-  await source.close();
-  const again = await openSnapshotSource(disk, SNAPSHOTS, backend.view(), header);
-  assert.equal((await again.read(at - 10, 20)).data.length, 20, 'the next one is a new file');
+  await assert.rejects(source.read(0, 1000), { code: 'CLOSED' });
 });
 
 test('chunks must be contiguous; offset 0 starts over', async () => {
@@ -256,20 +216,11 @@ test('snapshots that a process has left behind are removed', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   await removeStaleSnapshots(disk, SNAPSHOTS);
   await disk.makeDirectory(SNAPSHOTS);
-  const path = snapshotPath(SNAPSHOTS, metaAt(5));
+  const path = `${SNAPSHOTS}/0000000000000005-0000000000000003.snap`;
   for (const name of [path, `${path}.part`, `${SNAPSHOTS}/incoming.part`, `${SNAPSHOTS}/notes.txt`])
     await disk.writeFileAtomically(name, Buffer.from('x'));
   await removeStaleSnapshots(disk, SNAPSHOTS);
   assert.deepEqual(await disk.list(SNAPSHOTS), ['notes.txt']);
-});
-
-test('no space for the file: its reader gets an error, and no partial file remains', async () => {
-  const disk = new SimDisk({ prng: new Prng(1), capacityBytes: 10_000 });
-  const view = (await backendWith(rowsOf(500, 50))).view();
-  const source = await openSnapshotSource(disk, SNAPSHOTS, view, { clusterId: CLUSTER, meta: metaAt(9) });
-  await assert.rejects(source.read(0, 100), (error) => error instanceof DiskError && error.code === 'NO_SPACE');
-  await source.close();
-  assert.deepEqual(await disk.list(SNAPSHOTS), []);
 });
 
 test('a crash at any step of an installation leaves the whole old state or the whole new one', async () => {
