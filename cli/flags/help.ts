@@ -12,7 +12,8 @@ const FLAG_COLUMNS = 30;
 /** The flags in a brief help: the command's own, and the most used ones of the member and the API server. */
 const BRIEF: Readonly<Record<'server' | 'up', { readonly own: Table; readonly common: readonly SettingName[] }>> = {
   server: {
-    own: MASTER_SETTINGS,
+    // The messages of a restore name the flags that allow a loss.
+    own: Object.fromEntries(Object.entries(MASTER_SETTINGS).filter(([name]) => !name.startsWith('allow-'))),
     common: [
       'config-file',
       'data-dir',

@@ -94,6 +94,9 @@ async function setUpMachine(request: Request, { ledger, print: printLine }: Depe
   if (role === 'worker' || request.join !== undefined) return;
   if ('backup-url' in clusterSettings)
     printLine(`\nKeep a copy of ${FILES.backupKey} outside the cluster. No restore works without it.`);
+  // Other output may be a log, such as that of cloud-init.
+  if (!MASTER.isTerminal)
+    return printLine('\nFor the commands that add machines, run: sudo keelson setup join-commands');
   printLine(`\n${describeJoinCommands(await createJoinCommands(choices))}`);
 }
 

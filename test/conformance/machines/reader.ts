@@ -52,7 +52,10 @@ export class Reader {
     const named = this.#machines.all.filter(({ name }) => step.host === 'all' || step.host === name);
     return Promise.all(
       named.map(async (machine) => {
-        const { code, stdout, stderr } = await machine.attempt(inContainer(step.command, machine.name));
+        const { code, stderr, ...result } = await machine.attempt(inContainer(step.command, machine.name));
+        // On a terminal, setup prints the output of this command by itself.
+        const advised = /add machines, run: (.*)/.exec(result.stdout)?.[1];
+        const stdout = result.stdout + (advised === undefined ? '' : await machine.type(advised));
         assertAsShown(step, stdout + stderr, code);
         this.transcript += stdout;
       }),

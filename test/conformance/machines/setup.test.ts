@@ -50,7 +50,9 @@ test('a setup that loses power twice is finished by repeating it', async () => {
     await running;
     await m1.powerOn();
   }
-  assert.match(await m1.type(FOUND), /The master m1 is ready/);
+  const printed = await m1.type(FOUND);
+  assert.match(printed, /The master m1 is ready/);
+  assert.doesNotMatch(printed, /keelson1\.|keelson-worker\./, 'without a terminal, the output may be a log');
   await m1.type('sudo test ! -e /etc/kubernetes/bootstrap-kubelet.conf');
   assert.doesNotMatch(await m1.type('sudo keelson token list'), /never/);
   assert.match(await m1.type('sudo keelson config get node-monitor-grace-period'), /30s +cluster/);
