@@ -90,7 +90,10 @@ const pod: Rule<Pod> = (old, { last, isGone }) => {
   const change = (draft: Pod): void => {
     draft.status = hasEnded(last) ? last.status : { phase: 'Failed', ...DELETED };
     if (last.spec.nodeName) draft.spec.nodeName = last.spec.nodeName;
-    if (isCounted) draft.metadata.finalizers = (old.metadata.finalizers ?? []).filter((name) => name !== TRACKING);
+    if (!isCounted) return;
+    const left = (old.metadata.finalizers ?? []).filter((name) => name !== TRACKING);
+    if (left.length > 0) draft.metadata.finalizers = left;
+    else delete draft.metadata.finalizers;
   };
   if (hasEnded(last)) return { effect: 'work-finished', detail: last.status.phase, change };
   if (!isGone) return false;

@@ -20,10 +20,11 @@ export function rejectStart(error: unknown): never {
 }
 
 /** Returns the later writes that a recovery or a resume drops, and the reasons why there may be more. */
-export const findDroppedWrites = (plan: GenerationPlan): readonly string[] => [
-  ...lossesOf(plan).map((loss) => `these later writes would be lost: ${describeLoss(loss)}`),
-  ...findUnchecked(plan),
-];
+export function findDroppedWrites(plan: GenerationPlan): readonly string[] {
+  const advice = plan.source.kind === 'recovery' ? '. To keep them, restore the archive instead' : '';
+  const dropped = lossesOf(plan).map((loss) => `these later writes would be lost: ${describeLoss(loss)}${advice}`);
+  return [...dropped, ...findUnchecked(plan)];
+}
 
 /** Returns the risks of a restore. The operator has chosen its point, so the later writes are not among them. */
 export function findRestoreRisks(plan: GenerationPlan): readonly string[] {
