@@ -266,7 +266,12 @@ test('snapshot save, and snapshot restore --pki', async (t) => {
       // A cut during the last sync leaves a complete directory, which a second restore must not discard.
       await ((await isComplete(disk))
         ? disk.syncDirectory(PATHS.root)
-        : restoreMasterSnapshot('/backup.db', settings, { ...machine, disk: io.disk, openStorage: async () => io }));
+        : restoreMasterSnapshot('/backup.db', settings, {
+            ...machine,
+            disk: io.disk,
+            openStorage: async () => io,
+            printProgress: () => undefined,
+          }));
     },
     check: async (disk, isDone) => {
       if (!isDone && !(await isComplete(disk))) return;

@@ -179,6 +179,12 @@ test('a restore continues its own earlier run, and rejects any other data', asyn
     [ARCHIVE, member, true, /^restored$/],
     [ARCHIVE, { memoryBytes: 2 ** 30 }, false, /^Mem$/],
     [SNAPSHOT, {}, false, /keelson snapshot restore .backup.db --pki=.pki\n {2}keelson server --init/],
+    [
+      { ...SNAPSHOT, 'allow-data-loss': 'true', 'allow-rerun': 'true', 'allow-deleted-tokens': 'true' },
+      {},
+      false,
+      /--pki=.pki --allow-data-loss\n {2}keelson server .*--allow-rerun=true --allow-deleted-tokens=true/,
+    ],
     [SNAPSHOT, store, true, /:\n {2}keelson server --init/],
     [SNAPSHOT, store, false, /^Data$/],
   ];

@@ -191,6 +191,8 @@ step('its upgrade waits for a member that is down, repairs it first, and then re
   assert.notEqual(refused.code, 0);
   assert.match(refused.stderr, /would restart keelson-2, which the quorum needs: keelson-0 is stopped.*OnDelete/);
   await deploy({ replicas: 3, updateStrategy: 'OnDelete' });
+  // A rollback would begin the rolling update that was just rejected.
+  assert.match((await kubernetes.helm('rollback', RELEASE)).stderr, /would restart keelson-2, which the quorum needs/);
   await untilWritesSucceed();
   await kubernetes.call('DELETE', 'pods/keelson-0');
   await untilSettled(3);
