@@ -24,7 +24,7 @@ export type Role = 'healthy' | 'down' | 'learner' | 'new';
 type Verdict = { readonly safe: string; readonly mayChange?: boolean } | { readonly obstacle: string };
 
 const REMEDY =
-  'Nothing was changed. If the repair needs these values, upgrade to them and set updateStrategy to OnDelete in the chart, and delete only the Pods that are down (docs/replacing/containers.md#repair-a-member-that-is-down)';
+  'Nothing was changed. If the repair needs these values, upgrade to them with updateStrategy set to OnDelete, and delete only the Pods that are down (docs/replacing/containers.md#repair-a-member-that-is-down). If this was a rollback, first end it in Helm (docs/replacing/containers.md#roll-back)';
 
 /** Returns once the members can be restarted from the last to the first, or have no quorum. Errors: ExitError. */
 export async function checkRollout(io: PeerIo, options: RolloutOptions): Promise<void> {

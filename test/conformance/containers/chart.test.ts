@@ -193,6 +193,8 @@ step('its upgrade waits for a member that is down, repairs it first, and then re
   await deploy({ replicas: 3, updateStrategy: 'OnDelete' });
   // A rollback would begin the rolling update that was just rejected.
   assert.match((await kubernetes.helm('rollback', RELEASE)).stderr, /would restart keelson-2, which the quorum needs/);
+  // Helm leaves it pending, and accepts no upgrade until the release returns to its present revision.
+  await helm('rollback', RELEASE);
   await untilWritesSucceed();
   await kubernetes.call('DELETE', 'pods/keelson-0');
   await untilSettled(3);
