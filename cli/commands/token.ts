@@ -62,7 +62,7 @@ function generateCommand(): Command {
   const command = leafCommand('token generate')
     .summary('print a token for masters that do not exist yet')
     .description(
-      'Prints a random pre-shared token, without contacting a cluster. A master that starts with it makes it valid, until it is deleted.',
+      'Prints a random pre-shared token, without contacting a cluster. A master that starts with it makes it valid for 24 hours, or with --token-never-expires until it is deleted.',
     );
   return command.allowExcessArguments(false).action(async () => {
     const { generateToken } = await import('../../server/master/membership/preshared-token.ts');

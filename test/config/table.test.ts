@@ -56,6 +56,7 @@ writeFileSync(join(folder.path, 'ca.crt'), rootCertificates[0] ?? '');
 const OF_COMMANDS = { ...MASTER_SETTINGS, ...UP_SETTINGS, 'config-file': true, 'backup-proof-interval': true };
 const source = ['cli', 'server', 'config/member']
   .flatMap((root) => readdirSync(root, { recursive: true, encoding: 'utf8' }).map((path) => join(root, path)))
+  .concat('config/recovery-flags.ts')
   .flatMap((path) => (path.endsWith('.ts') ? readFileSync(path, 'utf8') : []))
   .join('\n');
 
