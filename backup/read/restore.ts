@@ -137,11 +137,24 @@ export function bytesToRead(plan: Plan, base: Base): number {
     .reduce((sum, { sizeBytes }) => sum + sizeBytes, base.sizeBytes);
 }
 
-async function replayTo(
-  plan: Plan,
-  base: Base,
-  { onProgress, ...options }: Omit<ReplayOptions, 'timeline'> & { readonly onProgress?: OnProgress | undefined },
-): Promise<Replay> {
+type ReadOptions = Omit<ReplayOptions, 'timeline'> & { readonly onProgress?: OnProgress | undefined };
+
+/** Replays a plan from `base`. Objects that a prune deleted after the plan was made are not damage. */
+async function replayTo(plan: Plan, base: Base, options: ReadOptions): Promise<Replay> {
+  try {
+    return await replayListed(plan, base, options);
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    const gaps = await options.archive.gaps(plan.listing.timeline);
+    if (!gaps.some(({ first, last }) => first <= base.index && base.index < last)) throw error;
+    throw new ArchiveError(
+      'OUT_OF_RANGE',
+      'the archive was pruned while it was read; run the command again to use the points that remain',
+    );
+  }
+}
+
+async function replayListed(plan: Plan, base: Base, { onProgress, ...options }: ReadOptions): Promise<Replay> {
   const { target, end, listing } = plan;
   const totalBytes = bytesToRead(plan, base);
   let doneBytes = 0;

@@ -8,7 +8,7 @@ import { type ArchiverLimits, CLOCK_LIMITS } from '../../backup/limits.ts';
 import type { Pieces, StoredObject } from '../../backup/object-store.ts';
 import { planPruning, prune } from '../../backup/prune.ts';
 import { listArchive, planRestore } from '../../backup/read/plan.ts';
-import { stateAt } from '../../backup/read/restore.ts';
+import { fromAnyBase, memoryBackend, restoreInto, stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
@@ -260,11 +260,17 @@ test('a restore avoids a damaged base, and pruning keeps an intact base for ever
 
   assert.deepEqual(await planPruning(archive, { allMs: 3_600_000, daily: 0, monthly: 0 }, { nowMs: Date.now() }), []);
   const outdated = await listArchive(archive);
+  const early = await planRestore(archive, { type: 'revision', revision: 2 });
   for (const pruning of await planPruning(archive, { allMs: 0, daily: 0, monthly: 0 }, { nowMs: Date.now() }))
     await prune(archive, pruning);
   const ranges = (await listArchive(archive)).flatMap(chainsOf).map(({ start, end }) => [start.revision, end.revision]);
   assert.deepEqual(ranges, [[4, 5]]);
   assert.equal(await latest(store), 'a=4');
+  const options = { archive, backend: await memoryBackend(), raiseTo: undefined, dropAuth: false };
+  await assert.rejects(
+    fromAnyBase(early, (base) => restoreInto(early, base, options)),
+    { code: 'OUT_OF_RANGE', message: /was pruned while it was read/ },
+  );
   for (const problem of (await verifyArchive(archive, { listings: outdated })).problems)
     assert.match(problem, /\/base\/.*-5 is truncated/);
 });
