@@ -80,6 +80,12 @@ export async function planPruning(
   return prunings;
 }
 
+/** Counts the objects that `prunings` delete and `others` do not. */
+export function countBeyond(prunings: readonly Pruning[], others: readonly Pruning[]): number {
+  const expired = new Set(others.flatMap(({ objects }) => objects.map(({ name }) => name)));
+  return prunings.flatMap(({ objects }) => objects).filter(({ name }) => !expired.has(name)).length;
+}
+
 /** Deletes the objects. It can be interrupted and repeated, and may run while the cluster writes. */
 export async function prune(archive: Archive, pruning: Pruning, onProgress?: OnProgress): Promise<void> {
   const { timeline, anchor, objects, gaps } = pruning;

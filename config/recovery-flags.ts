@@ -14,7 +14,7 @@ export const PLAN_FLAGS = {
   'allow-rerun': { type: 'switch', help: 'let Jobs, CronJobs and Pods repeat the work that they did after the point' },
   'allow-deleted-tokens': {
     type: 'switch',
-    help: 'bring back the Secrets of tokens that were deleted after the point',
+    help: 'make tokens valid that were deleted after the point, or may have been',
   },
 } as const;
 

@@ -17,6 +17,7 @@ const GET_FLAGS = {
 const CHANGE_FLAGS = {
   ...MASTER_DIRECTORY_FLAG,
   'dry-run': { type: 'switch', help: 'check the change, and apply nothing' },
+  'allow-data-loss': { type: 'switch', help: 'accept a retention or key file that loses existing backups' },
   force: { type: 'switch', help: 'accept a prefix, store, range or issuer that existing objects or tokens do not fit' },
 } as const;
 
@@ -93,7 +94,12 @@ function addChange(command: Command, parse: (words: readonly string[]) => readon
     const [repeated] = assignments.find(([name], i) => assignments.findIndex(([other]) => other === name) < i) ?? [];
     if (repeated !== undefined)
       throw new UsageError(`${repeated} is given twice; separate the items of a list with commas`);
-    const options = { isDryRun: flags.get('dry-run'), isForced: flags.get('force'), print: printLine };
+    const options = {
+      isDryRun: flags.get('dry-run'),
+      isForced: flags.get('force'),
+      allowsDataLoss: flags.get('allow-data-loss'),
+      print: printLine,
+    };
     await setSettings(await localMachine(masterDirectory(given)), new Map(assignments), options);
     if (options.isDryRun) return;
     printLine("The cluster's settings are changed.");

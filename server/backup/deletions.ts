@@ -4,7 +4,15 @@ import type { Archive } from '../../backup/archive.ts';
 import { isDamage } from '../../backup/archive-error.ts';
 import { pointText } from '../../backup/format/names.ts';
 import { ARCHIVER_LIMITS, CLOCK_LIMITS } from '../../backup/limits.ts';
-import { listTimeline, type Pruning, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
+import {
+  countBeyond,
+  listTimeline,
+  type Pruning,
+  planPruning,
+  prune,
+  type Retention,
+  removeTimeline,
+} from '../../backup/prune.ts';
 import { findTimelines } from '../../backup/read/plan.ts';
 import { findRunningSource, type SourceWatch } from '../../backup/read/source.ts';
 import { counted } from '../../base/counted.ts';
@@ -45,11 +53,8 @@ export async function pruneReport(archive: Archive, request: PruneRequest, host 
   const findLosses = async (): Promise<readonly string[]> => {
     const kept = await ofCluster;
     if (kept === undefined || isDeepStrictEqual(kept, retention)) return [];
-    const expired = new Set((await plan(kept)).flatMap(({ objects }) => objects.map(({ name }) => name)));
-    const lost = prunings.flatMap(({ objects }) => objects).filter(({ name }) => !expired.has(name));
-    return lost.length === 0
-      ? []
-      : [`this deletes ${counted(lost.length, 'object')} that the cluster's backup-keep settings retain`];
+    const lost = countBeyond(prunings, await plan(kept));
+    return lost === 0 ? [] : [`this deletes ${counted(lost, 'object')} that the cluster's backup-keep settings retain`];
   };
   if (prunings.length > 0) await requireConsent({ ...consent, isGiven: consent.isGiven || isDryRun }, findLosses);
   if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting', host));

@@ -18,11 +18,12 @@ import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { MemberBackup } from '../../server/archiver/archiver.ts';
 import { nodeHost } from '../../server/host/node.ts';
+import { findBackupLosses } from '../../server/master/settings/backup-losses.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import { until } from '../kit/wait.ts';
 import { putOf } from '../kit/writers.ts';
 import { destroyClusters, type RealCluster, runningCluster } from '../member/kit.ts';
-import { archiveOn, keysOf } from './kit.ts';
+import { archiveOn, FIXTURE_KEY, fixtureStore, keysOf } from './kit.ts';
 
 after(destroyClusters);
 
@@ -236,6 +237,21 @@ test('a cluster whose disk was rolled back starts a new timeline, and the old on
   assert.deepEqual([await latest(store, 1), await latest(store, 2)], ['a=lost', 'a=new']);
 });
 
+const NAMED = { 'backup-url': 'file:///backups' };
+
+test('a key file may lose only the keys that the archive does not need', async () => {
+  const store = fixtureStore('format-3-encrypted');
+  const host = { openArchive: ({ keys }: ArchiveSettings) => archiveOn(store, keys), clock: nodeClock };
+  const withKeys = (...keys: readonly string[]) => ({
+    ...NAMED,
+    'backup-key-file': [{ content: keys.join('\n') }],
+  });
+  const unused = '8'.padStart(64, '0');
+  const both = withKeys(unused, FIXTURE_KEY);
+  assert.deepEqual(await findBackupLosses(both, withKeys(FIXTURE_KEY), host), []);
+  assert.match((await findBackupLosses(both, withKeys(unused), host)).join(), /cannot decrypt/);
+});
+
 test('a restore avoids a damaged base, and pruning keeps an intact base for every retained point', async (t) => {
   const store = new MemoryStore();
   const archive = archiveOn(store);
@@ -259,6 +275,10 @@ test('a restore avoids a damaged base, and pruning keeps an intact base for ever
   assert.equal(await latest(store), 'a=4');
 
   assert.deepEqual(await planPruning(archive, { allMs: 3_600_000, daily: 0, monthly: 0 }, { nowMs: Date.now() }), []);
+  const lossesOf = (keepAll: string) =>
+    findBackupLosses(NAMED, { ...NAMED, 'backup-keep-all': keepAll }, { openArchive: () => archive, clock: nodeClock });
+  assert.deepEqual(await lossesOf('1h'), []);
+  assert.match((await lossesOf('1ms')).join(), /^the new retention deletes \d+ objects/);
   const outdated = await listArchive(archive);
   const early = await planRestore(archive, { type: 'revision', revision: 2 });
   for (const pruning of await planPruning(archive, { allMs: 0, daily: 0, monthly: 0 }, { nowMs: Date.now() }))

@@ -1,5 +1,6 @@
 /** Decides how a restore changes an object, so that finished work does not repeat and a deleted token stays invalid. */
 
+import { createHash } from 'node:crypto';
 import type { CronJob } from '../../api/batch/cron-job.ts';
 import type { Job } from '../../api/batch/job.ts';
 import type { Pod } from '../../api/core/pod.ts';
@@ -24,6 +25,7 @@ export const PREVENTED = {
   'work-finished': ['work-repeats', 'work-unfinished'],
   'work-withheld': ['work-repeats', 'work-unfinished'],
   'token-withheld': ['access-returns', 'access-changed'],
+  'token-dropped': [],
 } as const satisfies Partial<Record<EffectId, readonly EffectId[]>>;
 
 /** `last` is the last known state of the same object, which may be `old`. `successor` has taken its name. */
@@ -116,4 +118,24 @@ const secret: Rule<Secret> = (old, { last, isGone, successor }) => {
   );
 };
 
-const RULES: Partial<Record<Kind, unknown>> = { Job: job, CronJob: cronJob, Pod: pod, Secret: secret };
+/** A token names the UID of its account, so deleting an account is the way to revoke its tokens. */
+const serviceAccount: Rule<KubeObject> = (_, { last, isGone, successor }) => {
+  const change = (draft: KubeObject): void => {
+    draft.metadata = { ...draft.metadata, uid: successor?.metadata?.uid ?? nextUid(last) };
+  };
+  return isGone && { effect: 'token-withheld', detail: 'gets another UID', change };
+};
+
+/** Derives a UUID of version 8, so that every plan for a point has the same writes. */
+function nextUid({ metadata }: KubeObject): string {
+  const hex = createHash('sha256').update(`${metadata?.uid}/${metadata?.resourceVersion}`).digest('hex');
+  return hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5');
+}
+
+const RULES: Partial<Record<Kind, unknown>> = {
+  Job: job,
+  CronJob: cronJob,
+  Pod: pod,
+  Secret: secret,
+  ServiceAccount: serviceAccount,
+};

@@ -31,10 +31,23 @@ export class Corrector {
   /** Corrects an object if it needs that. `forkRevision` is the last revision that the history shares with the point. */
   async correct({ place, isAbsent }: Compared, difference: Difference, forkRevision: number): Promise<void> {
     const mayBeUnknown = isAbsent && Number(difference.old?.metadata?.resourceVersion) > forkRevision;
-    const correction = mayBeUnknown || this.#corrected.has(place.key) ? undefined : findCorrection(place, difference);
-    if (correction === undefined) return;
+    const correction = mayBeUnknown ? undefined : findCorrection(place, difference);
+    if (correction !== undefined) await this.#apply(place, correction);
+  }
+
+  /** Deletes all join tokens, for a point after which nothing is known. One for masters gives full control. */
+  async dropJoinTokens(): Promise<void> {
+    const { objects, past } = this.#point;
+    for (const definition of objects.builtIns().filter(({ kind }) => kind === 'Secret'))
+      for await (const [place] of objects.list(definition, 'kube-system', past.now))
+        if (place.name.startsWith('bootstrap-token-'))
+          await this.#apply(place, { effect: 'token-dropped', change: 'delete' });
+  }
+
+  async #apply(place: Located, correction: Correction): Promise<void> {
     const { effect, change } = correction;
-    if (effect === 'token-withheld' ? this.#allowed.allowsDeletedTokens : this.#allowed.allowsRerun) return;
+    const isDeclined = effect.startsWith('token-') ? this.#allowed.allowsDeletedTokens : this.#allowed.allowsRerun;
+    if (isDeclined || this.#corrected.has(place.key)) return;
     const write = await this.#point.rewrite(place, change).catch(() => undefined);
     if (write === undefined) {
       this.hasFailed = true;

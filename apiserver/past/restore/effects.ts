@@ -151,6 +151,11 @@ const EFFECTS = {
     text: 'have tokens that were deleted or changed later',
     advice: 'The earlier tokens stay invalid, unless you restore with --allow-deleted-tokens',
   },
+  'token-dropped': {
+    topic: 'access',
+    text: 'are join tokens that may have been deleted later, so they are not restored',
+    advice: 'Create others with keelson token create, or restore with --allow-deleted-tokens',
+  },
   'access-returns': {
     topic: 'access',
     text: 'grant access again, although they were deleted later',

@@ -41,6 +41,8 @@ export interface Afterwards extends Allowed {
   readonly gap: string | undefined;
   /** Set if the gap is an archive that exists but cannot be read. */
   readonly isUnread?: boolean;
+  /** Set if the point is a snapshot, and nothing has recorded the time after it. */
+  readonly isUnrecorded?: boolean;
   /** The Kubernetes release that will serve the point. */
   readonly release: Release;
   /** The prefixes of the keys that the restore itself deletes. */
@@ -106,6 +108,7 @@ class Forecaster {
     const volumes = all.filter((volume) => isReadable(volume) && isReclaimed(volume.object));
     await this.#findEndangered(model, volumes, { fate: 'is gone or will be deleted' });
     if (!(await this.#compareAll())) await this.#findUnfinished();
+    if (this.#afterwards.isUnrecorded) await this.#corrector.dropJoinTokens();
     await this.#attempt('the unfinished deletions', PAST_LIMITS.pointMs, async () => {
       for await (const [place, finding] of findDeletions(this.#point)) this.#findings.add(place, finding);
     });
@@ -212,12 +215,12 @@ class Forecaster {
       keep((difference.last as PersistentVolumeClaim).spec.volumeName, 'its claim gets an earlier owner back');
   }
 
-  /** Lists the work that may have finished. An archive that cannot be read may show that it has. */
+  /** Lists the work that may have finished. */
   async #findUnfinished(): Promise<void> {
-    const { isUnread, allowsRerun } = this.#afterwards;
+    const { isUnread, isUnrecorded, allowsRerun } = this.#afterwards;
     const isDone = await this.#attempt('the unfinished work', PAST_LIMITS.pointMs, () => this.#judgeAlone());
     const mayRepeat = !isDone || this.#findings.effects.some(({ id }) => id === 'work-unfinished');
-    if (isUnread && mayRepeat && !allowsRerun) this.#hasFailed = true;
+    if ((isUnread || isUnrecorded) && mayRepeat && !allowsRerun) this.#hasFailed = true;
   }
 
   async #judgeAlone(): Promise<void> {

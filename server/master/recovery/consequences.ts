@@ -37,6 +37,7 @@ export async function findConsequences(
   sources: Sources,
   allowed: Allowed,
 ): Promise<RestoreForecast> {
+  const isUnread = plan.evidence.unchecked.length > 0;
   try {
     const histories = laterHistories(plan).map((history) => ({
       ...readerFor(history, plan.point.revision, sources),
@@ -47,7 +48,8 @@ export async function findConsequences(
       ...allowed,
       histories,
       gap: findGap(plan),
-      isUnread: plan.evidence.unchecked.length > 0,
+      isUnread,
+      isUnrecorded: plan.source.kind === 'restore' && !isUnread && !isCovered(plan),
       release: releaseIn(plan.settings.values),
       dropped: droppedObjects(plan),
     });
@@ -95,11 +97,13 @@ function forkOf({ values }: History, plan: GenerationPlan): number | undefined {
   return Math.min(...others.flatMap((each) => (each.id === id ? [] : (each.pointRevision ?? []))));
 }
 
-function findGap({ evidence, source, point }: GenerationPlan): string | undefined {
-  const { histories, unchecked, unknown, lacksKey } = evidence;
-  // An archive that ends before a snapshot says nothing about the time after it.
-  const isCovered = histories.some(({ head }) => source.kind !== 'restore' || head.revision >= point.revision);
-  if (isCovered && unchecked.length + unknown.length === 0 && !lacksKey) return undefined;
+/** An archive that ends before a snapshot says nothing about the time after it. */
+const isCovered = ({ evidence, source, point }: GenerationPlan): boolean =>
+  evidence.histories.some(({ head }) => source.kind !== 'restore' || head.revision >= point.revision);
+
+function findGap(plan: GenerationPlan): string | undefined {
+  const { unchecked, unknown, lacksKey } = plan.evidence;
+  if (isCovered(plan) && unchecked.length + unknown.length === 0 && !lacksKey) return undefined;
   return 'the newest state is not available. Check for volumes and nodes that were added or removed after the point, and for access that was revoked';
 }
 

@@ -49,6 +49,9 @@ export async function findSnapshotRisks(plan: GenerationPlan, host: Host): Promi
 }
 
 function findUnchecked({ evidence: { unknown, lacksKey } }: GenerationPlan): readonly string[] {
-  const reasons = unknown.length === 0 && lacksKey ? ['the archive continues under another key'] : unknown;
+  const reasons =
+    unknown.length === 0 && lacksKey
+      ? ['the archive continues under another key, which a newer copy of pki/ has']
+      : unknown;
   return reasons.map((reason) => `later writes may be lost, and revoked credentials may work again: ${reason}`);
 }

@@ -1,8 +1,9 @@
 import { parseKeyFile } from '../../../backup/format/keys.ts';
+import type { Retention } from '../../../backup/prune.ts';
 import { utf8Bytes } from '../../../base/bytes.ts';
 import { requiredArchive } from '../../../config/backup-command-options.ts';
-import type { ArchiveSettings } from '../../../config/backup-options.ts';
-import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS } from '../../../config/table/backup.ts';
+import { type ArchiveSettings, retentionOf } from '../../../config/backup-options.ts';
+import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS, RETENTION_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { parseFlags } from '../../../config/values.ts';
 import { pick, textIn, type Values } from '../state/settings/values.ts';
@@ -21,4 +22,10 @@ export function archiveIn(values: Values): ArchiveSettings {
   const parsed = parseKeyFile(utf8Bytes(files[0]?.content ?? ''));
   if ('fault' in parsed) throw new UsageError(`--data-dir: the cluster's backup-key-file: ${parsed.fault}`);
   return { ...archive, keys: parsed.keys };
+}
+
+/** Returns the retention in a cluster's settings, or undefined if everything is kept. */
+export function retentionIn(values: Values): Retention | undefined {
+  const names = Object.keys(RETENTION_SETTINGS).filter((name) => name in values);
+  return retentionOf(parseFlags(RETENTION_SETTINGS, new Map(names.map((name) => [name, textIn(values, name)]))));
 }

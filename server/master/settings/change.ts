@@ -36,6 +36,8 @@ export interface ChangeOptions {
   readonly isDryRun?: boolean;
   /** Checks the result. Errors: UsageError. */
   readonly validate?: (settings: ClusterSettings) => Promise<void>;
+  /** Asks for consent to the losses of a change that is otherwise valid. Errors: ExitError. */
+  readonly confirm?: (current: ClusterSettings, next: ClusterSettings) => Promise<unknown>;
   /** Checks a new file of keys against the stored objects, and returns the lost KMS providers that it drops. */
   readonly checkKeys?: (current: ClusterSettings, next: ClusterSettings) => Promise<readonly string[]>;
 }
@@ -79,6 +81,7 @@ async function tryChange(
     );
   for (const name of names) checkOverrides(io, { state, current }, { name, value: next.values[name] });
   if (SECRETS_ENCRYPTION in changes) await assertCanRewrite(io);
+  await options.confirm?.(current, next);
   if (!options.isDryRun) return propose(io, { state, current }, { next });
   io.print(`would apply ${names.join(', ')} on ${state.masters.map(({ name }) => name).join(', ')}`);
   return current;

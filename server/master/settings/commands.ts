@@ -1,16 +1,19 @@
 import { encryptionSettings } from '../../../config/apiserver/encryption-options.ts';
 import { backupSettings } from '../../../config/backup-options.ts';
+import { requireConsent } from '../../../config/consent.ts';
 import { rowOf } from '../../../config/setting.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { suggestion } from '../../../config/suggest.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { checkNewArchive } from '../../archive/new-archive.ts';
+import { consentOn } from '../../host/consent.ts';
 import { type RolloutIo, withRolloutIo } from '../rollout/command.ts';
 import { runAudited } from '../state/audit/queue.ts';
 import type { MasterMachine } from '../state/directory.ts';
 import { RELEASE_FLAG } from '../state/settings/release.ts';
 import { CLUSTER_NAMES } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
+import { findBackupLosses } from './backup-losses.ts';
 import { type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
 import { captureValue, isShareable, trySettings } from './convert.ts';
 import { checkNewKeys } from './encryption/safety.ts';
@@ -33,7 +36,7 @@ export function requireClusterName(text: string): SettingName {
 export async function setSettings(
   machine: MasterMachine,
   texts: ReadonlyMap<SettingName, string | undefined>,
-  options: Omit<ChangeOptions, 'validate' | 'checkKeys'> & { readonly print: Print },
+  options: Pick<ChangeOptions, 'isForced' | 'isDryRun'> & { readonly print: Print; readonly allowsDataLoss?: boolean },
 ): Promise<void> {
   if (texts.has(RELEASE_FLAG))
     throw new UsageError(`${RELEASE_FLAG} needs checks of the nodes and objects; run keelson upgrade --to RELEASE`);
@@ -57,11 +60,14 @@ export async function setSettings(
     const archive = await trySettings(settings, { machine, given, read });
     if (given.has('backup-url')) await checkNewArchive(archive, machine);
   };
+  const consent = consentOn(machine, 'allow-data-loss', options.allowsDataLoss || options.isDryRun);
   const change = (): Promise<void> =>
     withChangeIo(machine, options.print, (io) =>
       changeSettings(io, changes, {
         ...options,
         validate,
+        confirm: (current, next) =>
+          requireConsent(consent, () => findBackupLosses(current.values, next.values, machine)),
         checkKeys: (current, next) => checkNewKeys(io, { ...options, machine, current, next }),
       }),
     );

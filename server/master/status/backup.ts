@@ -63,7 +63,7 @@ function* diagnoseOtherStores(stores: readonly OtherStoreStatus[]): Iterable<Pro
 }
 
 const ENCRYPT_MASTERS =
-  'create a key with "openssl rand -base64 32 > backup.key", and copy it to a place outside the cluster; then, with a new URL, run keelson config set backup-url=URL backup-key-file=backup.key backup-encryption=true';
+  'create a key with "(umask 077; openssl rand -base64 32 > backup.key)", and copy it to a place outside the cluster; then, with a new URL, run keelson config set backup-url=URL backup-key-file=backup.key backup-encryption=true';
 
 /** Describes the backup and its last proof, in one sentence each. */
 export function describeBackup(backup: BackupStatus): readonly string[] {

@@ -81,7 +81,7 @@ export const PROBLEMS = {
   'backup-unencrypted': {
     alert: 'KeelsonBackupUnencrypted',
     remedy:
-      'create a key with "openssl rand -base64 32 > backup.key", and restart each member with --backup-key-file=backup.key and a new --backup-url; to keep the archive unencrypted, restart each with --backup-encryption=false',
+      'create a key with "(umask 077; openssl rand -base64 32 > backup.key)", and restart each member with --backup-key-file=backup.key and a new --backup-url; to keep the archive unencrypted, restart each with --backup-encryption=false',
   },
   'backup-ended': {
     alert: 'KeelsonBackupEnded',

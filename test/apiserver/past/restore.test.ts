@@ -141,7 +141,7 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a heartbeat', [row('Node')], [row('Node', DONE)], ''],
   ['a deleted binding', [row('ClusterRoleBinding')], [], 'access-returns'],
   ['a removed subject', [row('RoleBinding', { subjects: [{ kind: 'User', name: 'eve' }] })], [row('RoleBinding')], 'access-changed'],
-  ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'access-returns'],
+  ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'token-withheld'],
   ['a deleted token', [row('Secret', { type: 'bootstrap.kubernetes.io/token' })], [], 'token-withheld'],
   ['a built-in role of a later release', [], [row('ClusterRole', {}, BUILT_IN)], ''],
   ['a built-in role that got a rule', [row('ClusterRole', {}, BUILT_IN)], [row('ClusterRole', { rules: [{ verbs: ['get'] }] }, BUILT_IN)], ''],
@@ -204,6 +204,8 @@ const CORRECTIONS: readonly [name: string, point: Row, later: readonly Row[], wr
   ['a deleted token', token('a'), [], /^deleted$/],
   ['a terminating token', token('a'), [token('a', HELD)], /^deleted$/],
   ['a replaced token', token('a'), [token('b', { uid: 'new' })], /"token":"Yg=="/],
+  ['a deleted account', row('ServiceAccount'), [], /"uid":"[0-9a-f-]{36}"/],
+  ['a replaced account', row('ServiceAccount'), [row('ServiceAccount', {}, { uid: 'new' })], /"uid":"new"/],
   ['a deleted password', row('Secret'), [], /^$/],
 ];
 
@@ -216,7 +218,7 @@ for (const [name, old, later, written] of CORRECTIONS)
     };
     for (const isComplete of [true, false])
       assert.match(await writtenWith(historyOf([old], later, isComplete)), written);
-    const [own, other] = old.key.includes('/secrets/') ? [false, true] : [true, false];
+    const [own, other] = /secrets|serviceaccounts/.test(old.key) ? [false, true] : [true, false];
     const afterwards = historyOf([old], later, true);
     assert.equal(await writtenWith({ ...afterwards, allowsRerun: own, allowsDeletedTokens: other }), '');
     assert.match(await writtenWith({ ...afterwards, allowsRerun: other, allowsDeletedTokens: own }), written);
@@ -233,6 +235,16 @@ test('a copy that never had a token has not deleted it', async () => {
   }
 });
 
+test('a snapshot without a later record loses its join tokens, unless the operator declines', async () => {
+  const joining = row('Secret', {}, { namespace: 'kube-system', name: 'bootstrap-token-abcdef' });
+  const state = stateOf([joining, row('Secret', {}, { namespace: 'kube-system' })]);
+  const writesWith = async (more: Partial<Afterwards>) =>
+    (await forecastRestore(state, { ...ALONE, ...more })).corrections.map(({ key, value }) => [key, value]);
+  assert.deepEqual(await writesWith({ isUnrecorded: true }), [[joining.key, undefined]]);
+  assert.deepEqual(await writesWith({ isUnrecorded: true, allowsDeletedTokens: true }), []);
+  assert.deepEqual(await writesWith({ isUnread: true }), []);
+});
+
 test('the controllers pause if work may have finished in a history that cannot be read', async () => {
   const damaged = { place: 'timeline 1', read: async () => ({ isComplete: false, fault: 'damaged' }) };
   const unknownField = row('Job', { spec: { ofLaterRelease: true } });
@@ -240,6 +252,7 @@ test('the controllers pause if work may have finished in a history that cannot b
     [[row('Job')], ALONE, false],
     [[row('Job')], { ...ALONE, isUnread: true }, true],
     [[row('Job')], { ...ALONE, isUnread: true, allowsRerun: true }, false],
+    [[ran(1)], { ...ALONE, isUnrecorded: true }, true],
     [[row('Job', DONE)], { ...ALONE, isUnread: true }, false],
     [[], { ...ALONE, gap: undefined, histories: [damaged] }, true],
     [[unknownField], historyOf([unknownField], [], true), true],
