@@ -9,7 +9,7 @@ from __future__ import annotations
 import atexit
 import os
 import re
-import shutil
+import subprocess
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -34,12 +34,25 @@ BUILD_FOLDERS = {"GOPATH": "go", "CARGO_HOME": ".cargo"}
 POD_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
 
+def _temporary_home() -> str:
+    """Create a directory that is removed when this process ends, even by SIGKILL."""
+    path = tempfile.mkdtemp(prefix="keelson-home-")
+    remover = subprocess.Popen(
+        ["/bin/sh", "-c", 'read -r _; rm -rf -- "$0"', path],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
+    )
+    atexit.register(remover.communicate, b"\n")
+    return path
+
+
 class _DefaultKubeconfig:
     """The file that $KUBECONFIG and ~/.kube/config name: a copy of the newest kubeconfig that is still selected."""
 
     def __init__(self) -> None:
-        self._home = tempfile.mkdtemp(prefix="keelson-home-")
-        atexit.register(shutil.rmtree, self._home, ignore_errors=True)
+        self._home = _temporary_home()
         os.mkdir(os.path.join(self._home, ".kube"))
         self._path = os.path.join(self._home, ".kube", "config")
         self._lock = threading.RLock()

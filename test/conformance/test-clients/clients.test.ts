@@ -80,7 +80,8 @@ for (const [language, line] of Object.entries(DRIVERS)) {
     const { call, pid } = startDriver(t, line, { TMPDIR: scratch });
     await runScenarios(t, call);
     const count = async (): Promise<number> => (await processesWith(`TMPDIR=${scratch}`)).length;
-    assert.equal(await count(), 2);
+    // The driver and the cluster. Python also has a process that removes its home directory.
+    assert.equal(await count(), language === 'Python' ? 3 : 2);
     process.kill(-pid, 'SIGKILL');
     await eventually('the end of the cluster', async () => (await count()) === 0, WAIT);
     assert.deepEqual(await readdir(scratch), []);
