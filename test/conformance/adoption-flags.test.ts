@@ -32,6 +32,8 @@ const OWN_DEFAULTS = [
   ...['node-cidr-mask-size-ipv4', 'node-cidr-mask-size-ipv6'],
   // A member notices a dead client sooner.
   'grpc-keepalive-interval',
+  // A member rejects the requests of web pages.
+  ...['cors', 'host-whitelist'],
   // An adoption always sets it, or there is no Pod network.
   'allocate-node-cidrs',
 ];
