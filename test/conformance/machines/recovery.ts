@@ -61,6 +61,7 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     await reader.follow(`${RECOVERY}#From a snapshot`);
     for (const machine of [m2, m3]) await join(machine);
     await resumeControllers();
+    await m1.type('sudo keelson config unset backup-url');
   });
 
   function resumeControllers(): Promise<void> {
