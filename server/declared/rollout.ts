@@ -91,7 +91,7 @@ function judgeWithoutQuorum(peers: readonly Peer[], { skipsSilent }: RolloutOpti
   if (atMost(({ memberId }) => memberId !== 0n) < majority) return { safe };
   if (skipsSilent || atMost(({ leader }) => leader !== 0n) < majority) return { safe, mayChange: true };
   return {
-    obstacle: `cannot tell whether the update would end a quorum: ${describe(peers)}. Check the network and the peer certificate, or repair these members`,
+    obstacle: `cannot determine whether the update would end a quorum: ${describe(peers)}. Check the network and the peer certificate, or repair these members`,
   };
 }
 

@@ -38,7 +38,7 @@ let ours: Side;
 before(async () => {
   folder = await temporaryFolder();
   etcd = await startRealEtcd(folder.path);
-  members = await startMembers(1);
+  members = await startMembers(1, ['--cors=*']); // etcd's default
   theirs = await Side.connect(etcd.clientUrls);
   ours = await Side.connect(members.clientUrls);
 }, TIMEOUT);

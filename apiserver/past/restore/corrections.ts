@@ -25,6 +25,7 @@ export const PREVENTED = {
   'work-finished': ['work-repeats', 'work-unfinished'],
   'work-withheld': ['work-repeats', 'work-unfinished'],
   'token-withheld': ['access-returns', 'access-changed'],
+  'token-revoked': [],
   'token-dropped': [],
 } as const satisfies Partial<Record<EffectId, readonly EffectId[]>>;
 
@@ -123,7 +124,7 @@ const serviceAccount: Rule<KubeObject> = (_, { last, isGone, successor }) => {
   const change = (draft: KubeObject): void => {
     draft.metadata = { ...draft.metadata, uid: successor?.metadata?.uid ?? nextUid(last) };
   };
-  return isGone && { effect: 'token-withheld', detail: 'gets another UID', change };
+  return isGone && { effect: 'token-revoked', change };
 };
 
 /** Derives a UUID of version 8, so that every plan for a point has the same writes. */

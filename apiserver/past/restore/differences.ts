@@ -229,7 +229,7 @@ export const RULES: ReadonlyMap<Kind, Rules> = new Map<Kind, Rules>([
   ['ClusterRole', granting('rules')],
   ['Role', granting('rules')],
   // Tokens name their account's UID, so replacing the account revokes them.
-  ['ServiceAccount', { ...granting(), replaced: () => ({ ...REGRANTED, detail: 'replaced; old tokens work again' }) }],
+  ['ServiceAccount', { ...granting(), replaced: () => ({ ...REGRANTED, detail: 'replaced' }) }],
   ['NetworkPolicy', restricting('spec')],
   ['ValidatingAdmissionPolicy', restricting('spec')],
   ['ValidatingAdmissionPolicyBinding', restricting('spec')],

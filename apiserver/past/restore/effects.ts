@@ -151,6 +151,11 @@ const EFFECTS = {
     text: 'have tokens that were deleted or changed later',
     advice: 'The earlier tokens stay invalid, unless you restore with --allow-deleted-tokens',
   },
+  'token-revoked': {
+    topic: 'access',
+    text: 'return with another UID, because their deletion has revoked their tokens',
+    advice: 'Issue new tokens for users outside the cluster, or restore with --allow-deleted-tokens',
+  },
   'token-dropped': {
     topic: 'access',
     text: 'are join tokens that may have been deleted later, so they are not restored',

@@ -141,7 +141,7 @@ const CASES: readonly [name: string, point: readonly Row[], later: readonly Row[
   ['a heartbeat', [row('Node')], [row('Node', DONE)], ''],
   ['a deleted binding', [row('ClusterRoleBinding')], [], 'access-returns'],
   ['a removed subject', [row('RoleBinding', { subjects: [{ kind: 'User', name: 'eve' }] })], [row('RoleBinding')], 'access-changed'],
-  ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'token-withheld'],
+  ['a replaced account', [row('ServiceAccount')], [row('ServiceAccount', {}, { uid: 'new' })], 'token-revoked access-returns'],
   ['a deleted token', [row('Secret', { type: 'bootstrap.kubernetes.io/token' })], [], 'token-withheld'],
   ['a built-in role of a later release', [], [row('ClusterRole', {}, BUILT_IN)], ''],
   ['a built-in role that got a rule', [row('ClusterRole', {}, BUILT_IN)], [row('ClusterRole', { rules: [{ verbs: ['get'] }] }, BUILT_IN)], ''],
