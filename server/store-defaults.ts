@@ -2,7 +2,9 @@
  * The defaults that depend on an API server's store, so that a new package changes no existing cluster. A store gets
  * its record before its first object: one that has objects and no record is older than the record, or is Kubernetes'.
  */
+import { isEnvelope } from '../apiserver/scheme/envelope.ts';
 import { DEFAULT_RELEASE, RELEASES, UNRECORDED_RELEASE } from '../apiserver/scheme/releases.ts';
+import { valueBuffer } from '../apiserver/store/object-store.ts';
 import { rangeOf } from '../apiserver/store/range-request.ts';
 import { prefixEnd, utf8Text } from '../base/bytes.ts';
 import { StoreError } from '../base/store-error.ts';
@@ -50,7 +52,7 @@ export async function withStoreDefaults(given: Settings, kv: KvClient, wait: Sto
   let reported: string | undefined;
   for (let isStale = false; ; ) {
     try {
-      const stored = await readStore(kv, storePrefix(given.get('etcd-prefix')), { serializable: !isStale });
+      const stored = await readStore(kv, given, { serializable: !isStale });
       const defaults = stored.defaults ?? { release: DEFAULT_RELEASE };
       const settings = applyDefaults(given, defaults);
       const release = settings.get(RELEASE_FLAG);
@@ -94,7 +96,8 @@ interface Stored {
   readonly unchanged: readonly Compare[];
 }
 
-async function readStore(kv: KvClient, prefix: string, read: { readonly serializable: boolean }): Promise<Stored> {
+async function readStore(kv: KvClient, given: Settings, read: { readonly serializable: boolean }): Promise<Stored> {
+  const prefix = storePrefix(given.get('etcd-prefix'));
   const key = keyOf(prefix);
   const objects = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`) };
   const success = [{ key }, { key: RECORDS.settings.key }, { ...objects, keysOnly: true, limit: 1 }].map(
@@ -104,9 +107,31 @@ async function readStore(kv: KvClient, prefix: string, read: { readonly serializ
   const [own, masters, object] = responses.map(({ response }) =>
     response?.case === 'responseRange' ? response.responseRange.kvs.map(decodeKeyValue)[0] : undefined,
   );
-  const defaults = defaultsIn(own, masters) ?? (object && UNRECORDED);
+  const defaults =
+    defaultsIn(own, masters) ??
+    (object && ((await isOfKubernetes(kv, given, read)) ? { release: UNRECORDED_RELEASE } : UNRECORDED));
   const isEmpty = defaults === undefined ? [{ ...unchangedSince(objects.key, 0), ...objects }] : [];
   return { key, defaults, unchanged: [unchangedSince(key, own?.modRevision ?? 0), ...isEmpty] };
+}
+
+/**
+ * Reports whether a kube-apiserver has created the store, and no Keelson has served it since. A kube-apiserver writes
+ * protobuf, while Keelson leaves its identity Lease in JSON.
+ */
+async function isOfKubernetes(
+  kv: KvClient,
+  given: Settings,
+  read: { readonly serializable: boolean },
+): Promise<boolean> {
+  if (given.textOf('etcd-servers-overrides').includes('/leases#')) return false;
+  const prefix = storePrefix(given.get('etcd-prefix'));
+  const leases = `${prefix}/leases/kube-system/apiserver-`;
+  const areProtobuf = async (range: { readonly key: string; readonly rangeEnd?: string }): Promise<boolean[]> =>
+    (await kv.range(rangeOf({ ...range, ...read }), CALL)).kvs.map((row) =>
+      isEnvelope(valueBuffer(decodeKeyValue(row))),
+    );
+  const [isCreator = false] = await areProtobuf({ key: `${prefix}/namespaces/default` });
+  return isCreator && (await areProtobuf({ key: leases, rangeEnd: prefixEnd(leases) })).every(Boolean);
 }
 
 /** Yields the rows with a prefix. */

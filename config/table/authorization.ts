@@ -48,7 +48,7 @@ export const ADMISSION_SETTINGS = settingsSection(
       type: 'switch',
       help: 'allow privileged and host process containers',
       defaults: { ...inClusters('true'), server: 'true' },
-      derived: { apiserver: 'false; true on a store of masters, Kubernetes, or Keelson 0.7.0 or earlier' },
+      derived: { apiserver: 'false; true on a store of masters, or of Keelson 0.7.0 or earlier' },
     }),
     'enable-admission-plugins': cluster('admission', {
       type: 'list',

@@ -16,6 +16,7 @@ type Rows = Readonly<Record<string, string>>;
 
 const RECORD = '/keelson/registry/defaults';
 const OBJECT = { '/registry/namespaces/default': '{}' };
+const OF_KUBERNETES = { '/registry/namespaces/default': 'k8s\0', '/registry/leases/kube-system/apiserver-a': 'k8s\0' };
 const logger = { info: () => undefined, warn: () => undefined };
 
 async function write(kv: KvClient, rows: Rows): Promise<KvClient> {
@@ -35,7 +36,7 @@ function beforeWrites(kv: KvClient, before: () => unknown): KvClient {
     if (request.compare.length > 0) await before();
     return kv.txn(request, call);
   };
-  return { txn } as KvClient;
+  return { txn, range: (request, call) => kv.range(request, call) } as KvClient;
 }
 
 const failing = (kv: KvClient, code: StoreErrorCode): KvClient =>
@@ -45,6 +46,12 @@ for (const [name, rows, expected] of [
   ['a new store', {}, '1.37 false'],
   ['a store with objects under another prefix', { '/registry2/namespaces/default': '{}' }, '1.37 false'],
   ['a store with objects and no record', OBJECT, '1.36 true'],
+  ['a store of kube-apiserver', OF_KUBERNETES, '1.36 false'],
+  [
+    'such a store that 0.7.0 has served',
+    { ...OF_KUBERNETES, '/registry/leases/kube-system/apiserver-b': '{}' },
+    '1.36 true',
+  ],
   ['a store with only its record, as after a crash', { [RECORD]: '{"release":"1.35"}' }, '1.35 false'],
   ['the store of masters that name no release', { ...OBJECT, [SETTINGS_RECORD.key]: '{}' }, '1.36 true'],
   [
