@@ -4,7 +4,6 @@
  */
 import { isEnvelope } from '../apiserver/scheme/envelope.ts';
 import { DEFAULT_RELEASE, RELEASES, UNRECORDED_RELEASE } from '../apiserver/scheme/releases.ts';
-import { valueBuffer } from '../apiserver/store/object-store.ts';
 import { rangeOf } from '../apiserver/store/range-request.ts';
 import { prefixEnd, utf8Text } from '../base/bytes.ts';
 import { StoreError } from '../base/store-error.ts';
@@ -41,8 +40,8 @@ export interface StoreWait {
 }
 
 /**
- * Returns an API server's settings with the defaults of its store. It records the release of a new store, and one that
- * a flag changes. It waits until the store responds, but needs no quorum unless the store is new.
+ * Returns an API server's settings with the defaults of its store. It records those of a new store, and a release that
+ * a flag changes. It waits until the store responds, but needs no quorum unless it is new to Keelson.
  * Errors: UsageError if the settings do not fit the release, before anything is written; the signal's reason.
  */
 export async function withStoreDefaults(given: Settings, kv: KvClient, wait: StoreWait): Promise<Settings> {
@@ -56,7 +55,7 @@ export async function withStoreDefaults(given: Settings, kv: KvClient, wait: Sto
       const defaults = stored.defaults ?? { release: DEFAULT_RELEASE };
       const settings = applyDefaults(given, defaults);
       const release = settings.get(RELEASE_FLAG);
-      if (stored.defaults?.release === release) return settings;
+      if (stored.defaults?.release === release && !stored.isOfKubernetes) return settings;
       usable = stored.defaults && settings;
       if (await commit(kv, [put(stored.key, JSON.stringify({ ...defaults, release }))], { when: stored.unchanged }))
         return settings;
@@ -92,6 +91,8 @@ interface Stored {
   readonly key: string;
   /** Undefined if the store is new. */
   readonly defaults: StoreDefaults | undefined;
+  /** Set if only kube-apiservers have served it. That must be recorded before this server writes. */
+  readonly isOfKubernetes: boolean;
   /** The conditions under which `defaults` still holds. */
   readonly unchanged: readonly Compare[];
 }
@@ -99,39 +100,29 @@ interface Stored {
 async function readStore(kv: KvClient, given: Settings, read: { readonly serializable: boolean }): Promise<Stored> {
   const prefix = storePrefix(given.get('etcd-prefix'));
   const key = keyOf(prefix);
-  const objects = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`) };
-  const success = [{ key }, { key: RECORDS.settings.key }, { ...objects, keysOnly: true, limit: 1 }].map(
-    (range) => ({ request: { case: 'requestRange', requestRange: rangeOf({ ...range, ...read }) } }) as const,
-  );
+  const under = (path: string) => ({ key: `${prefix}/${path}`, rangeEnd: prefixEnd(`${prefix}/${path}`) });
+  const objects = under('');
+  const success = [
+    { key },
+    { key: RECORDS.settings.key },
+    { ...objects, keysOnly: true, limit: 1 },
+    { key: `${prefix}/namespaces/default` },
+    under('leases/kube-system/apiserver-'),
+  ].map((range) => ({ request: { case: 'requestRange', requestRange: rangeOf({ ...range, ...read }) } }) as const);
   const { responses } = await kv.txn({ compare: [], success, failure: [] }, CALL);
-  const [own, masters, object] = responses.map(({ response }) =>
-    response?.case === 'responseRange' ? response.responseRange.kvs.map(decodeKeyValue)[0] : undefined,
+  const [[own] = [], [masters] = [], [object] = [], [namespace] = [], leases = []] = responses.map(({ response }) =>
+    response?.case === 'responseRange' ? response.responseRange.kvs.map(decodeKeyValue) : [],
   );
-  const defaults =
-    defaultsIn(own, masters) ??
-    (object && ((await isOfKubernetes(kv, given, read)) ? { release: UNRECORDED_RELEASE } : UNRECORDED));
+  const recorded = defaultsIn(own, masters);
+  // A kube-apiserver writes protobuf. A Keelson that has served the store has left its identity Lease in JSON.
+  const isOfKubernetes =
+    recorded === undefined &&
+    namespace !== undefined &&
+    !given.textOf('etcd-servers-overrides').includes('/leases#') &&
+    [namespace, ...leases].every(({ value }) => isEnvelope(value));
+  const defaults = isOfKubernetes ? { release: UNRECORDED_RELEASE } : (recorded ?? (object && UNRECORDED));
   const isEmpty = defaults === undefined ? [{ ...unchangedSince(objects.key, 0), ...objects }] : [];
-  return { key, defaults, unchanged: [unchangedSince(key, own?.modRevision ?? 0), ...isEmpty] };
-}
-
-/**
- * Reports whether a kube-apiserver has created the store, and no Keelson has served it since. A kube-apiserver writes
- * protobuf, while Keelson leaves its identity Lease in JSON.
- */
-async function isOfKubernetes(
-  kv: KvClient,
-  given: Settings,
-  read: { readonly serializable: boolean },
-): Promise<boolean> {
-  if (given.textOf('etcd-servers-overrides').includes('/leases#')) return false;
-  const prefix = storePrefix(given.get('etcd-prefix'));
-  const leases = `${prefix}/leases/kube-system/apiserver-`;
-  const areProtobuf = async (range: { readonly key: string; readonly rangeEnd?: string }): Promise<boolean[]> =>
-    (await kv.range(rangeOf({ ...range, ...read }), CALL)).kvs.map((row) =>
-      isEnvelope(valueBuffer(decodeKeyValue(row))),
-    );
-  const [isCreator = false] = await areProtobuf({ key: `${prefix}/namespaces/default` });
-  return isCreator && (await areProtobuf({ key: leases, rangeEnd: prefixEnd(leases) })).every(Boolean);
+  return { key, defaults, isOfKubernetes, unchanged: [unchangedSince(key, own?.modRevision ?? 0), ...isEmpty] };
 }
 
 /** Yields the rows with a prefix. */

@@ -36,7 +36,7 @@ function beforeWrites(kv: KvClient, before: () => unknown): KvClient {
     if (request.compare.length > 0) await before();
     return kv.txn(request, call);
   };
-  return { txn, range: (request, call) => kv.range(request, call) } as KvClient;
+  return { txn } as KvClient;
 }
 
 const failing = (kv: KvClient, code: StoreErrorCode): KvClient =>
