@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Ages } from '../../../backup/ages.ts';
 import { type Archive, firstOf } from '../../../backup/archive.ts';
 import { ArchiveError, isDamage } from '../../../backup/archive-error.ts';
+import { S3_LIMITS } from '../../../backup/limits.ts';
 import { countBeyond, planPruning } from '../../../backup/prune.ts';
 import { counted } from '../../../base/counted.ts';
 import type { ArchiveSettings } from '../../../config/backup-options.ts';
@@ -21,7 +22,7 @@ export async function findBackupLosses(
   const old = archiveIn(before);
   const next = archiveIn(after);
   const use = async <T>(settings: ArchiveSettings, work: (archive: Archive) => Promise<T>): Promise<T> => {
-    const archive = host.openArchive(settings, { attempts: 1 });
+    const archive = host.openArchive(settings, { attempts: S3_LIMITS.commandAttempts });
     return work(archive).finally(() => archive.store.close());
   };
   const losses: string[] = [];
