@@ -134,12 +134,15 @@ test(
       metadata: { name: 'a' },
       stringData: { a: 'b' },
     });
+    const [revoked = ''] = /^[0-9a-f]{8}/m.exec(await output(keelson('token', 'list'))) ?? [];
     await output(keelson('config', 'set', 'local-snapshot-interval=12h'));
     await untilStatus(/No member has a --backup-url\.\nLocal snapshots: 1 on /);
     await assertSnapshotsYield(master.dataDir, join(path, 'small-disk'));
     const [name = ''] = await readdir(join(master.dataDir, 'local-snapshots'));
     const saved = join(path, 'first', 'local-snapshots', name);
     await restore(join(saved, 'snapshot.db'), join(saved, 'pki'), 'first');
+    // Nothing shows whether a token was deleted after this snapshot.
+    assert.ok(!(await output(keelson('token', 'list'))).includes(revoked));
     for (const file of ['.', ...(await readdir(saved, { recursive: true }))])
       assert.equal((await stat(join(saved, file))).mode & 0o077, 0, file);
 

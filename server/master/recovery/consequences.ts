@@ -37,7 +37,6 @@ export async function findConsequences(
   sources: Sources,
   allowed: Allowed,
 ): Promise<RestoreForecast> {
-  const isUnread = plan.evidence.unchecked.length > 0;
   try {
     const histories = laterHistories(plan).map((history) => ({
       ...readerFor(history, plan.point.revision, sources),
@@ -48,8 +47,8 @@ export async function findConsequences(
       ...allowed,
       histories,
       gap: findGap(plan),
-      isUnread,
-      isUnrecorded: plan.source.kind === 'restore' && !isUnread && !isCovered(plan),
+      isUnread: plan.evidence.unchecked.length > 0,
+      isUnrecorded: isUnrecorded(plan),
       release: releaseIn(plan.settings.values),
       dropped: droppedObjects(plan),
     });
@@ -100,6 +99,10 @@ function forkOf({ values }: History, plan: GenerationPlan): number | undefined {
 /** An archive that ends before a snapshot says nothing about the time after it. */
 const isCovered = ({ evidence, source, point }: GenerationPlan): boolean =>
   evidence.histories.some(({ head }) => source.kind !== 'restore' || head.revision >= point.revision);
+
+/** Reports whether the point is a snapshot, and nothing has recorded the time after it. */
+export const isUnrecorded = (plan: GenerationPlan): boolean =>
+  plan.source.kind === 'restore' && plan.evidence.unchecked.length === 0 && !isCovered(plan);
 
 function findGap(plan: GenerationPlan): string | undefined {
   const { unchecked, unknown, lacksKey } = plan.evidence;

@@ -22,13 +22,13 @@ import { RELEASE_FLAG } from '../state/settings/release.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
 import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
-import { findConsequences, type Origin, type Sources } from './consequences.ts';
+import { findConsequences, isUnrecorded, type Origin, type Sources } from './consequences.ts';
 import { combine, type Evidence, type History, type KeyFiles } from './evidence.ts';
 import { askArchive, askMaster, findArchives, followDepartures, readKeyFiles, useArchive } from './gather.ts';
 import { formerUrlsIn, type GenerationPlan, type PlanInputs, planGeneration, type Source } from './plan.ts';
 import { readRecords, type StoreView } from './point.ts';
 import { openWithAny } from './settings.ts';
-import { newestKeys } from './trust.ts';
+import { issuedTokenIdsIn, newestKeys } from './trust.ts';
 
 /** The machine on which a plan is made. */
 export interface Planner {
@@ -152,8 +152,10 @@ async function plan(inputs: PlanInputs, planner: Planner & Sources): Promise<Gen
   const forecast = planner.skipsForecast
     ? undefined
     : await findConsequences(planned, { ...planner, originOf }, choices);
+  const doubtful = isUnrecorded(planned) && !choices.allowsDeletedTokens ? issuedTokenIdsIn(inputs.point.records) : [];
   return {
     ...planned,
+    deletedTokens: [...new Set([...planned.deletedTokens, ...doubtful])],
     forecast,
     pausesControllers: choices.pausesControllers === true || forecast?.needsPause === true,
   };

@@ -87,6 +87,10 @@ export function findRevocations(records: Records, { files, histories }: Evidence
 /** Returns the IDs of the masters' join tokens in the records. */
 export const tokenIdsIn = (records: Records): readonly string[] => idsUnder(records, RECORDS.tokens.key);
 
+/** Returns the IDs of those that the cluster has issued. The operator gives the others to each master. */
+export const issuedTokenIdsIn = (records: Records): readonly string[] =>
+  tokenIdsIn(records).filter((id) => TOKENS.in(records, id)?.sealedProofKey === undefined);
+
 /**
  * Returns the IDs of the join tokens that a later history has deleted, and that the records would accept or register.
  */
