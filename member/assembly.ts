@@ -27,7 +27,8 @@ import {
   makeScrubber,
   makeSlowDisk,
   makeSlowness,
-  makeSnapshots,
+  makeSnapshotReceiver,
+  makeSnapshotSender,
   makeStartElection,
   makeTokens,
   makeWatches,
@@ -39,7 +40,8 @@ import { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
-import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
+import type { SnapshotReceiver } from './log/snapshot-receiver.ts';
+import type { SnapshotSender } from './log/snapshot-sender.ts';
 import { MemberEvents } from './member-events.ts';
 import type { MemberMetrics } from './metrics.ts';
 import type { Peers } from './peers/peers.ts';
@@ -70,7 +72,8 @@ export class MemberAssembly implements MemberContext {
   readonly founding: Founding;
   readonly keeper: LineageKeeper;
   readonly startElection: StartElection | undefined;
-  readonly snapshots: SnapshotTransfer;
+  readonly snapshots: SnapshotReceiver;
+  readonly snapshotSender: SnapshotSender;
   readonly compactor: LogCompactor;
   readonly slowDisk: SlowDisk;
   readonly leases: LeaseKeeper;
@@ -103,7 +106,8 @@ export class MemberAssembly implements MemberContext {
     this.leases = makeLeases(this);
     this.tokens = makeTokens(this);
     this.passwords = new PasswordCheck(member.io.passwords, (member.config.auth ?? DEFAULT_AUTH).bcryptCost);
-    this.snapshots = makeSnapshots(this);
+    this.snapshots = makeSnapshotReceiver(this);
+    this.snapshotSender = makeSnapshotSender(this);
     this.compactor = makeCompactor(this);
     this.checkpointer = new Checkpointer(member, opened, (event) => this.events.report(event));
     this.scrubber = makeScrubber(this);

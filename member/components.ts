@@ -17,7 +17,8 @@ import type { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
-import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
+import type { SnapshotReceiver } from './log/snapshot-receiver.ts';
+import type { SnapshotSender } from './log/snapshot-sender.ts';
 import type { MemberMetrics } from './metrics.ts';
 import type { Peers } from './peers/peers.ts';
 import type { RemovalReports } from './peers/removal-reports.ts';
@@ -58,7 +59,8 @@ export interface MemberComponents extends MemberFoundation {
   /** Undefined for a member that waits for the election timeout. */
   readonly startElection: StartElection | undefined;
 
-  readonly snapshots: SnapshotTransfer;
+  readonly snapshots: SnapshotReceiver;
+  readonly snapshotSender: SnapshotSender;
   readonly compactor: LogCompactor;
   readonly slowDisk: SlowDisk;
 

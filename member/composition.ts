@@ -26,7 +26,8 @@ import { MEMBER_LIMITS, MEMORY_LIMITS } from './limits.ts';
 import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
 import { LogCompactor } from './log/log-compactor.ts';
-import { SnapshotTransfer } from './log/snapshot-transfer.ts';
+import { SnapshotReceiver } from './log/snapshot-receiver.ts';
+import { SnapshotSender } from './log/snapshot-sender.ts';
 import { freeBytesAt } from './member-io.ts';
 import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-calls.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
@@ -302,7 +303,7 @@ export function makeDriver(context: MemberContext): Driver {
     keepChunks: (chunks) => context.snapshots.keep(chunks),
     install: (meta) => install(context, meta),
     readChunk: (wanted) =>
-      context.snapshots.read(wanted).catch((error: unknown) => {
+      context.snapshotSender.read(wanted).catch((error: unknown) => {
         events.report({ type: 'snapshotFailed', reason: messageOf(error) });
         return undefined; // Raft retries the read later
       }),
@@ -367,6 +368,7 @@ async function install(context: MemberContext, meta: SnapshotMeta): Promise<void
   const { io } = member;
   const startMs = io.clock.nowMs();
   await context.snapshots.install(meta);
+  await context.snapshotSender.release();
   const { revision, compactRevision } = context.replica.machine;
   context.proposals.skipped(meta.index);
   context.compactor.installed(meta.index);
@@ -378,13 +380,23 @@ async function install(context: MemberContext, meta: SnapshotMeta): Promise<void
   events.report({ type: 'snapshotInstalled', index: meta.index, durationMs: io.clock.nowMs() - startMs });
 }
 
-export function makeSnapshots(context: MemberContext): SnapshotTransfer {
-  const { member, events, opened } = context;
-  const { config, io, clusterId } = member;
-  return new SnapshotTransfer({
+export function makeSnapshotSender(context: MemberContext): SnapshotSender {
+  const { config, io, clusterId } = context.member;
+  return new SnapshotSender({
     clock: io.clock,
     disk: io.disk,
     dir: `${config.dataDir}/snapshots`,
+    clusterId,
+    replica: context.replica,
+    isInLog: (index) => context.raft.termOf(index) !== undefined,
+  });
+}
+
+export function makeSnapshotReceiver(context: MemberContext): SnapshotReceiver {
+  const { member, events, opened } = context;
+  const { config, io, clusterId } = member;
+  return new SnapshotReceiver({
+    clock: io.clock,
     clusterId,
     backends: opened.backends,
     replica: context.replica,
@@ -394,7 +406,6 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
       config.valueCacheBytes ?? Number.POSITIVE_INFINITY,
     ),
     onProgress: (index, doneBytes) => events.report({ type: 'snapshotReceiving', index, doneBytes }),
-    isInLog: (index) => context.raft.termOf(index) !== undefined,
     onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
   });
 }

@@ -41,6 +41,7 @@ export async function stopComponents(
   await Promise.all([isDriven, context.peers.close(), context.replica.stop(), context.founding.amended]);
   await context.compactor.stop();
   await context.reclaimer.stop();
+  await context.snapshotSender.close();
   await context.snapshots.close();
   await context.scrubber.stop();
   await context.checkpointer.stop({ saves: isClean });

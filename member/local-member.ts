@@ -12,7 +12,7 @@ import type { LeaseKeeper } from './background/lease-keeper.ts';
 import type { LeaderWork } from './clients/at-leader.ts';
 import type { Deadline } from './clients/deadline.ts';
 import type { MemberConfig, MemberLimits, MemberTimes } from './config.ts';
-import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
+import type { SnapshotPart, SnapshotRead } from './log/snapshot-sender.ts';
 import type { MemberIo } from './member-io.ts';
 import type { Shortage } from './observer.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';

@@ -32,7 +32,7 @@ import { MEMBER_LIMITS } from './limits.ts';
 import type { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import { DiskWatch } from './log/disk-watch.ts';
-import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
+import type { SnapshotPart, SnapshotRead } from './log/snapshot-sender.ts';
 import type { MemberIo } from './member-io.ts';
 import { MemberMetrics } from './metrics.ts';
 import type { MemberEvent, MetricSample, Shortage } from './observer.ts';
@@ -335,7 +335,7 @@ export class Member implements LocalMember {
 
   /** Returns a chunk of a snapshot of this member's state. Errors: SnapshotError, DiskError. */
   readSnapshot(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
-    return this.#context.snapshots.readFor(wanted);
+    return this.#context.snapshotSender.readFor(wanted);
   }
 
   /**

@@ -121,7 +121,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
   planted('snapshot-newer-than-its-data', {
     story: 'a snapshot has the current applied index but older data',
     profile: 'snapshots',
-    file: 'member/log/snapshot-transfer.js',
+    file: 'member/log/snapshot-sender.js',
     find: 'return new SnapshotSource(view, { clusterId, meta });',
     replace:
       'const { applied: index, appliedTerm: term } = replica.machine;\n        return new SnapshotSource(view, { clusterId, meta: { ...meta, index, term } });',

@@ -10,7 +10,7 @@ import type { MemberConfig } from '../config.ts';
 import { FITNESS_LIMITS, MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { DiskWatch } from '../log/disk-watch.ts';
-import type { SnapshotTransfer } from '../log/snapshot-transfer.ts';
+import type { SnapshotReceiver } from '../log/snapshot-receiver.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
 import type { MemberEvent, Shortage } from '../observer.ts';
@@ -34,7 +34,7 @@ export interface BackgroundOptions {
   readonly raft: Pick<RaftNode, 'commit' | 'logBytesAfter'>;
   readonly disk: DiskWatch;
   readonly peers: Pick<Peers, 'traffic'>;
-  readonly snapshots: Pick<SnapshotTransfer, 'incomingBytes'>;
+  readonly snapshots: Pick<SnapshotReceiver, 'incomingBytes'>;
   readonly events: { report(event: MemberEvent): void; fence(reason: string): void };
 }
 

@@ -4,7 +4,8 @@ import type { Index } from '../../base/brand.ts';
 import { Prng } from '../../base/prng.ts';
 import { SimDisk } from '../../chaos/sim/disk.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
-import { SnapshotTransfer, type SnapshotTransferOptions } from '../../member/log/snapshot-transfer.ts';
+import { SnapshotReceiver, type SnapshotReceiverOptions } from '../../member/log/snapshot-receiver.ts';
+import { SnapshotSender } from '../../member/log/snapshot-sender.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
@@ -47,20 +48,18 @@ async function memberWith(puts: number) {
     replace: async (load: () => Promise<typeof state>) => {
       state = await load();
     },
-  } as unknown as SnapshotTransferOptions['replica'];
-  const transfer = new SnapshotTransfer({
+  } as unknown as SnapshotReceiverOptions['replica'];
+  const sender = new SnapshotSender({ clock, disk, dir: SNAPSHOTS, clusterId: 1n, replica, isInLog: () => true });
+  const transfer = new SnapshotReceiver({
     clock,
-    disk,
-    dir: SNAPSHOTS,
     clusterId: 1n,
     backends,
     replica,
     cacheBytes: 200,
     onProgress: () => undefined,
-    isInLog: () => true,
     onRefused: ({ message }) => refused.push(message),
   });
-  return { disk, clock, transfer, world, refused, backend: backends.backend, machine: () => state.machine };
+  return { disk, clock, sender, transfer, world, refused, backend: backends.backend, machine: () => state.machine };
 }
 
 type TestMember = Awaited<ReturnType<typeof memberWith>>;
@@ -69,7 +68,7 @@ type TestMember = Awaited<ReturnType<typeof memberWith>>;
 async function send(from: TestMember, to: TestMember, chunks = Number.POSITIVE_INFINITY, damage = -1) {
   let wanted = FROM_START;
   for (let i = 0; i < chunks; i++) {
-    const part = await from.transfer.readFor(wanted);
+    const part = await from.sender.readFor(wanted);
     assert.ok(part !== undefined);
     if (i === damage) part.data[20] = (part.data[20] ?? 0) ^ 1;
     const checked = await to.transfer.keep([part]);
@@ -92,30 +91,30 @@ test('a snapshot is installed with its machine as it was', async () => {
 
 test('a snapshot releases its view when it has not been read for a while', async () => {
   const leader = await memberWith(100);
-  const part = await leader.transfer.readFor(FROM_START);
+  const part = await leader.sender.readFor(FROM_START);
   leader.clock.pass(MEMBER_LIMITS.snapshotIdleMs - 1);
   const next = { ...FROM_START, index: part?.meta.index ?? FROM_START.index, offset: CHUNK_BYTES };
-  assert.ok((await leader.transfer.readFor(next)) !== undefined);
+  assert.ok((await leader.sender.readFor(next)) !== undefined);
   leader.clock.pass(MEMBER_LIMITS.snapshotIdleMs - 1);
-  assert.ok((await leader.transfer.readFor(next)) !== undefined);
+  assert.ok((await leader.sender.readFor(next)) !== undefined);
   leader.clock.pass(MEMBER_LIMITS.snapshotIdleMs);
-  assert.equal(await leader.transfer.readFor(next), undefined);
+  assert.equal(await leader.sender.readFor(next), undefined);
   await leader.backend.unread();
-  assert.ok((await leader.transfer.readFor(FROM_START)) !== undefined, 'the next follower gets a new one');
-  await leader.transfer.close();
+  assert.ok((await leader.sender.readFor(FROM_START)) !== undefined, 'the next follower gets a new one');
+  await leader.sender.close();
   assert.equal(leader.clock.timers, 0);
 });
 
 test('a snapshot that the log has overtaken is discarded, complete or not', async () => {
   const [leader, follower] = [await memberWith(100), await memberWith(0)];
-  const meta = (await leader.transfer.readFor(FROM_START))?.meta;
+  const meta = (await leader.sender.readFor(FROM_START))?.meta;
   assert.ok(meta !== undefined);
   for (const chunks of [3, Number.POSITIVE_INFINITY]) {
     await send(leader, follower, chunks);
     follower.transfer.applied(meta.index);
     await follower.transfer.keep([]); // runs after the earlier requests
     await assert.rejects(follower.transfer.install(meta), /no snapshot at index 101 has arrived/);
-    const next: Parameters<SnapshotTransfer['keep']>[0][number] = {
+    const next: Parameters<SnapshotReceiver['keep']>[0][number] = {
       meta,
       offset: 3 * CHUNK_BYTES,
       data: new Uint8Array(1),
