@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 /** For the log, the peers, the archive, listeners and Node itself. Source: etcd, reservedInternalFDNum. */
 const RESERVED = 150;
-/** A copy and an incoming snapshot are open beside the current database. */
+/** Frozen views and an incoming snapshot are open beside the current database. */
 const DATABASES = 3;
 const MAX_DATABASE_FILES = 512;
 

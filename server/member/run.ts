@@ -89,7 +89,11 @@ export async function prepareMember(
           'rejected connection on peer endpoint',
         ),
     }),
-    backends: rocksStore(disk, { maxCacheBytes: planMemory(limitBytes).bufferBytes }),
+    backends: rocksStore(disk, {
+      maxCacheBytes: planMemory(limitBytes).bufferBytes,
+      onUnthreaded: (error) =>
+        logger.warn({ error }, 'snapshots, backups and hashes are read on the serving thread, which slows requests'),
+    }),
     passwords: createNodePasswords(),
     freeDiskBytes,
     processMemory,

@@ -50,6 +50,25 @@ export interface BackendView {
 }
 
 /**
+ * Work on a whole view, which may run on another thread. That thread imports it from `module`, a URL, under `name`. The
+ * setup, requests and responses must survive a structured clone, and the reader must not keep a response's buffers.
+ */
+export interface ViewReader<Setup, Request, Response> {
+  readonly module: string;
+  readonly name: string;
+  start(view: BackendView, setup: Setup): (request: Request) => Promise<Response>;
+}
+
+/** A view for reading the whole store (`frozen.ts`). Closing it, or its backend, fails its readers with CLOSED. */
+export interface FrozenView extends BackendView {
+  /** Returns a function that sends a request to a new reader. It handles its requests one at a time, in order. */
+  start<Setup, Request, Response>(
+    reader: ViewReader<Setup, Request, Response>,
+    setup: Setup,
+  ): (request: Request) => Promise<Response>;
+}
+
+/**
  * A durable ordered map. Methods fail with DiskError (io/interfaces.ts). After one write fails, all later writes fail,
  * so the stored writes never have a gap. The caller must not modify a write's bytes until it resolves.
  */
@@ -63,6 +82,8 @@ export interface Backend {
   getMany(space: Keyspace, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>;
   /** Returns a view with every write that has resolved and no partial writes. It pins old data on disk until closed. */
   view(options?: ViewOptions): BackendView;
+  /** The part of `freeze` (`frozen.ts`) that needs the engine. The view verifies and unpacks rows as `packedStore` does. */
+  freezeOnThread?(): Promise<FrozenView | undefined>;
   /** Makes all previous writes durable. */
   sync(): Promise<void>;
   size(): Promise<BackendSize>;
@@ -78,7 +99,7 @@ export interface Backend {
   extents(space: Keyspace): readonly Uint8Array[];
   /** Like `sync`, and keeps the next few writes from joining extents that they do not touch. */
   seal(): Promise<void>;
-  /** Resolves when no view is open. */
+  /** Resolves when no view is open, frozen or not. */
   unread(): Promise<void>;
   close(): Promise<void>;
 }

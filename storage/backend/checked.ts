@@ -9,6 +9,7 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
+  FrozenView,
   Keyspace,
   ViewOptions,
 } from './backend.ts';
@@ -82,6 +83,19 @@ class CheckedBackend implements Backend {
           if (space === this.#except) return rows;
           return rows.map(({ key, value }): BackendRow => ({ key, value: this.#checked(space, key, value) }));
         }),
+      close: () => view.close(),
+    };
+  }
+
+  async freezeOnThread(): Promise<FrozenView | undefined> {
+    const view = await this.#inner.freezeOnThread?.();
+    if (view === undefined) return undefined;
+    return {
+      scan: (space, range) => this.#reportDamage(() => view.scan(space, range)),
+      start: (reader, setup) => {
+        const respond = view.start(reader, setup);
+        return (request) => this.#reportDamage(() => respond(request));
+      },
       close: () => view.close(),
     };
   }

@@ -33,6 +33,15 @@ export const BACKEND_LIMITS = {
   /** Bytes and rows to read per call during a full scan. Each call blocks the event loop. */
   scanBytes: 256 * 1024,
   scanRows: 4096,
+  /** A smaller database is read whole on the calling thread, which takes less time and memory than starting another. */
+  leastThreadedBytes: 16 * 1024 * 1024,
+  /** The descriptors of an open checkpoint: one for each of the 64 shards of RocksDB's file cache, and the thread's. */
+  checkpointFiles: 72,
+  /** The reading thread's young generation, which bounds its garbage, and how much nicer it is than the process. */
+  threadYoungMiB: 6,
+  threadNiceness: 5,
+  /** The items of a stream that are requested before its consumer needs them. */
+  itemsAhead: 3,
   /** Row counts are exact up to this number and estimated above it. */
   countedRows: 1000,
   /** Longer keys take a slower path through the binding. */

@@ -1,7 +1,7 @@
-import { compareBytes } from '../../base/bytes.ts';
+import { compareBytes, hexOf } from '../../base/bytes.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type { BackendRow, BackendView, Keyspace } from './backend.ts';
-import { PACKED_SPACE } from './packs.ts';
+import { PACKED_SPACE, unpacked } from './packs.ts';
 
 type Range = Parameters<BackendView['scan']>[1];
 
@@ -83,6 +83,13 @@ export class PackedView implements BackendView {
     }
     return taken;
   }
+}
+
+/** Returns the rows of a pack of the database at `path`. Errors: CORRUPT. */
+export function rowsOfPack(pack: BackendRow, path: string): readonly BackendRow[] {
+  const rows = unpacked(pack);
+  if (rows !== undefined) return rows;
+  throw new DiskError('CORRUPT', path, `the pack ${hexOf(pack.key)} of the keyspace ${PACKED_SPACE} is damaged`);
 }
 
 const NOTHING = new Uint8Array(0);

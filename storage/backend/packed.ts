@@ -1,4 +1,4 @@
-import { compareBytes, hexOf } from '../../base/bytes.ts';
+import { compareBytes } from '../../base/bytes.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type {
   Backend,
@@ -8,14 +8,15 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
+  FrozenView,
   Keyspace,
   ViewOptions,
 } from './backend.ts';
 import { checkedStore } from './checked.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 import { PackKeys } from './pack-keys.ts';
-import { PackedView } from './packed-view.ts';
-import { PACKED_SPACE, packed, unpacked } from './packs.ts';
+import { PackedView, rowsOfPack } from './packed-view.ts';
+import { PACKED_SPACE, packed } from './packs.ts';
 import { sizeOfWrite } from './write-queue.ts';
 
 type Ops = readonly BackendOp[];
@@ -136,6 +137,10 @@ class PackedBackend implements Backend {
 
   view(options?: ViewOptions): BackendView {
     return new PackedView(this.#inner.view(options), (row) => this.#learned(row).rows);
+  }
+
+  async freezeOnThread(): Promise<FrozenView | undefined> {
+    return this.#inner.freezeOnThread?.();
   }
 
   async sync(): Promise<void> {
@@ -266,15 +271,12 @@ class PackedBackend implements Backend {
 
   /** Errors: CORRUPT. */
   #opened({ key, value }: BackendRow): Pack {
-    const rows = unpacked({ key, value });
-    if (rows !== undefined) return { key, rows };
-    const error = new DiskError(
-      'CORRUPT',
-      this.#path,
-      `the pack ${hexOf(key)} of the keyspace ${PACKED_SPACE} is damaged`,
-    );
-    this.#onDamage(error);
-    throw error;
+    try {
+      return { key, rows: rowsOfPack({ key, value }, this.#path) };
+    } catch (error) {
+      if (error instanceof DiskError) this.#onDamage(error);
+      throw error;
+    }
   }
 }
 

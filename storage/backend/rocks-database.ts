@@ -14,6 +14,12 @@ export interface RocksOptions {
   readonly maxCacheBytes?: number;
   /** Enables LZ4. Off by default, so that `size()` reflects the stored bytes and compactions use less CPU. */
   readonly compression?: boolean;
+  /** Replaces BACKEND_LIMITS.leastThreadedBytes. */
+  readonly leastThreadedBytes?: number;
+  /** Called the first time that a database cannot be frozen for another thread. It is then read on the calling one. */
+  readonly onUnthreaded?: (reason: string) => void;
+  /** Opens a checkpoint: only for reading, and with the fewest descriptors that RocksDB allows. */
+  readonly isCheckpoint?: boolean;
 }
 
 /** The parts of an open database that this module uses. The package shares one database among all opens of a path. */
@@ -59,7 +65,7 @@ export async function openDatabase(
       writeBufferSize: options.writeBufferBytes ?? BACKEND_LIMITS.writeBufferBytes,
       maxWriteBufferNumber: BACKEND_LIMITS.writeBuffers,
       maxWriteBufferSizeToMaintain: 1, // conflict history is not used
-      maxOpenFiles: planDescriptors().databaseFiles,
+      maxOpenFiles: options.isCheckpoint ? 20 : planDescriptors().databaseFiles,
       bloomFilterBitsPerKey: 0, // nearly all reads are range scans
       parallelismThreads: BACKEND_LIMITS.backgroundThreads,
       infoLogLevel: 2, // warnings

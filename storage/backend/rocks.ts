@@ -9,6 +9,7 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
+  FrozenView,
   KeyOrder,
   Keyspace,
   ViewOptions,
@@ -21,6 +22,7 @@ import { removeDatabase } from './remove-database.ts';
 import { type OpenDatabase, openDatabase, type RocksOptions } from './rocks-database.ts';
 import { toBackendError } from './rocks-error.ts';
 import { extentEnds, loneNewFiles } from './rocks-extents.ts';
+import { Checkpoints, removeCheckpoints } from './rocks-frozen.ts';
 import { RocksView } from './rocks-view.ts';
 import { WriteQueue } from './write-queue.ts';
 
@@ -37,9 +39,11 @@ export async function openRocksBackend(
   options: RocksOptions = {},
 ): Promise<Backend> {
   // A crash may have come before the database was created, and only an existing one can be opened for reading.
-  const readOnly = order !== 'revisionsApart' && (await disk.exists(join(path, 'CURRENT')));
+  const readOnly = options.isCheckpoint ?? (order !== 'revisionsApart' && (await disk.exists(join(path, 'CURRENT'))));
   const open = await openDatabase(path, order, { ...options, readOnly });
-  return new RocksBackend(disk, path, open, new DatabaseKeys(order));
+  // Only the holder of the database's lock may do this. Leftovers waste space, but do no other harm.
+  if (!readOnly) await removeCheckpoints(disk, path).catch(() => undefined);
+  return new RocksBackend(disk, path, open, { ...options, order });
 }
 
 /** Returns a store of RocksDB databases, one per directory. No other process may have them open. */
@@ -62,17 +66,22 @@ class RocksBackend implements Backend {
   readonly #queue: WriteQueue;
   readonly #lookups: LookupQueue;
   readonly #views = new Set<RocksView>();
-  /** Callers that wait until no view is open. */
+  readonly #checkpoints: Checkpoints;
+  readonly #leastThreadedBytes: number;
+  /** Callers that wait for a view to close. */
   readonly #whenUnread: (() => void)[] = [];
   readonly #earlySync: EarlySync;
   #underWay = 0;
   #whenDone: (() => void) | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(disk: Disk, path: string, open: OpenDatabase, keys: DatabaseKeys) {
+  constructor(disk: Disk, path: string, open: OpenDatabase, options: RocksOptions & { readonly order: KeyOrder }) {
     this.#path = path;
     this.#open = open;
-    this.#keys = keys;
+    this.#keys = new DatabaseKeys(options.order);
+    this.#leastThreadedBytes = options.leastThreadedBytes ?? BACKEND_LIMITS.leastThreadedBytes;
+    const create = (target: string): Promise<void> => this.#call(() => open.revisions.createCheckpoint(target));
+    this.#checkpoints = new Checkpoints({ disk, path, options, create, onRemoved: () => this.#onViewClosed() });
     this.#queue = new WriteQueue(path, (writes, sync) => this.#commit(writes, sync));
     this.#lookups = new LookupQueue(async (wanted) => open.revisions.getManyBinary(wanted));
     const isCompacting = (): boolean => this.#property('num-running-compactions') > 0;
@@ -101,11 +110,21 @@ class RocksBackend implements Backend {
       const { others } = this.#open;
       const view: RocksView = new RocksView({ path: this.#path, keys: this.#keys, snapshot, others }, () => {
         this.#views.delete(view);
-        if (this.#views.size === 0) for (const resolve of this.#whenUnread.splice(0)) resolve();
+        this.#onViewClosed();
       });
       this.#views.add(view);
       return view;
     });
+  }
+
+  async freezeOnThread(): Promise<FrozenView | undefined> {
+    const { totalBytes } = await this.size();
+    this.#assertOpen();
+    return totalBytes < this.#leastThreadedBytes ? undefined : this.#checkpoints.freeze();
+  }
+
+  #onViewClosed(): void {
+    for (const resolve of this.#whenUnread.splice(0)) resolve();
   }
 
   async sync(): Promise<void> {
@@ -165,7 +184,8 @@ class RocksBackend implements Backend {
   }
 
   async unread(): Promise<void> {
-    while (this.#views.size > 0) await new Promise<void>((resolve) => this.#whenUnread.push(resolve));
+    while (this.#views.size + this.#checkpoints.count > 0)
+      await new Promise<void>((resolve) => this.#whenUnread.push(resolve));
   }
 
   close(): Promise<void> {
@@ -215,6 +235,7 @@ class RocksBackend implements Backend {
   async #close(): Promise<void> {
     await this.#queue.close();
     for (const view of this.#views) await view.close();
+    await this.#checkpoints.close();
     if (this.#underWay > 0) await new Promise<void>((resolve) => (this.#whenDone = resolve));
     await this.#earlySync.stop();
     try {
