@@ -136,8 +136,7 @@ export interface MemberLimits {
   readonly checkpointEveryBytes: number;
   readonly scrubEveryMs: number;
   readonly stateHashMs: number;
-  readonly sweepRows: number;
-  readonly copyFromBytes: number;
+  readonly sweepPieceBytes: number;
   readonly clearAlarmMs: number;
   readonly minFreeDiskBytes: number;
   readonly foundingListenMs: number;

@@ -96,41 +96,22 @@ export const MEMBER_LIMITS = {
   compactionBatchKeys: 1000,
   compactionPauseMs: 10,
   /**
-   * Space is reclaimed after a compaction only if the dead data reaches both this size and this fraction of the total.
+   * An extent is swept if this share of it is dead, and if all such extents free this size together. All extents are
+   * swept if tombstones make up `minTombstoneShare` of them.
    */
   minReclaimBytes: 8 * 1024 * 1024,
   minReclaimShare: 0.25,
-  /**
-   * Rows and bytes examined per step when dead rows are deleted in bulk, and the pause after a step as a multiple of
-   * its duration. The pause is shorter while a client waits for a physical compaction.
-   */
-  sweepRows: 1024,
-  sweepBytes: 256 * 1024,
-  sweepRestShare: 2,
-  awaitedSweepRestShare: 0.5,
-  /**
-   * From this size on, a backend is copied without its dead rows instead of being swept, because RocksDB rewrites
-   * values repeatedly while the rows of a large database change.
-   */
-  copyFromBytes: 64 * 1024 * 1024,
-  /**
-   * Maximum catch-up passes of a copy, and the pass size that counts as caught up. Writes wait while the rest is
-   * copied.
-   */
-  copyPasses: 10,
-  copyLastBytes: 1024 * 1024,
-  /** Free disk space that a copy or a rewrite in one piece needs, as a multiple of the rows that stay. */
-  copySpaceFactor: 1.5,
-  /** With less, extents are rewritten one by one, each only if it leaves this much for the log. */
-  sweepFloorBytes: 4 * 1024 * 1024,
-  /** How often such a sweep, while it waits for the backend's readers, checks whether the member is stopping. */
+  minTombstoneShare: 1 / 8,
+  /** Extents are swept together up to this size, while the backend is not written. Small ones join their neighbour. */
+  sweepPieceBytes: 24 * 1024 * 1024,
+  smallExtentBytes: 1024 * 1024,
+  /** The pause after a piece as a multiple of its duration, unless a client waits or the disk is nearly full. */
+  sweepRestShare: 0.25,
+  /** The longest such pause, and how often a sweep that waits for readers checks whether the member is stopping. */
   sweepWaitMs: 100,
-  /** The space that an extent without live rows needs, for its deletes. */
+  /** A piece is swept only if it leaves this much disk space for the log. One without live rows needs less. */
+  sweepFloorBytes: 4 * 1024 * 1024,
   leastSweepBytes: 256 * 1024,
-  /** Approximate bytes reclaimed per call, which bounds how long a stop may have to wait. */
-  reclaimPieceBytes: 64 * 1024 * 1024,
-  /** The pause after reclaiming, as a multiple of its duration. Reclaiming takes at most a tenth of the time. */
-  reclaimRestShare: 9,
   /**
    * The interval between lease expiry checks, and the revokes that are proposed at once. More follow as soon as those
    * are applied, so a client's write waits behind no more than these.

@@ -403,11 +403,16 @@ export class Member implements LocalMember {
   /** Starts listening and running. Called once by startMember. */
   async begin(): Promise<void> {
     await this.#listen();
-    const { events, founding, replica } = this.#context;
+    const { events, founding, reclaimer, replica } = this.#context;
     announceStart(this.#context);
     if (this.isFounded) this.takePart();
     else founding.start();
     replica.compact();
+    // A stop or a crash may have interrupted a sweep.
+    replica.compactedPhysically().then(
+      () => reclaimer.compacted(replica.compactedTo),
+      () => undefined,
+    );
     void publishAttributes(this).then((isKnown) => {
       if (isKnown) events.report({ type: 'published' });
     });

@@ -50,7 +50,6 @@ export type MemberEvent =
   | { readonly type: 'logCompacted'; readonly index: number }
   | { readonly type: 'storeCompacted'; readonly revision: number }
   | { readonly type: 'storeSwept'; readonly revision: number; readonly rows: number; readonly durationMs: number }
-  | { readonly type: 'spaceReclaimed'; readonly revision: number; readonly durationMs: number }
   | { readonly type: 'leasesExpired'; readonly count: number }
   | { readonly type: 'membersChanged'; readonly members: number }
   | { readonly type: 'alarm'; readonly memberId: bigint; readonly alarm: string; readonly isActive: boolean }

@@ -126,18 +126,11 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     replace:
       'const { applied: index, appliedTerm: term } = replica.machine;\n        return new SnapshotSource(view, { clusterId, meta: { ...meta, index, term } });',
   }),
-  planted('copy-without-the-last-writes', {
-    story: 'etcd #14685: a backend is replaced by its copy, without the revisions written during the copying',
+  planted('tombstone-swept-first', {
+    story: 'a sweep deletes a tombstone before the rows that it hides, and the key returns at the next start',
     profile: 'snapshots',
-    file: 'member/background/live-copy.js',
-    find: 'await this.#copyRevisions(0);',
-    replace: '',
-  }),
-  planted('copy-in-force-unsynced', {
-    story: 'etcd #14685: a backend is replaced by its copy before the copy is durable, and the earlier log is released',
-    profile: 'snapshots',
-    file: 'storage/snapshots/backend-directory.js',
-    find: 'await copy.sync();',
-    replace: '',
+    file: 'member/background/sweep.js',
+    find: 'return (!at.tombstone || this.#followsClean(piece)) && ',
+    replace: 'return at.tombstone && ',
   }),
 ];

@@ -302,10 +302,9 @@ export class World {
       limits: {
         ...limits,
         foundingListenMs,
-        sweepRows: 3,
+        sweepPieceBytes: this.plan.seed % 2 === 0 ? 0 : 4000,
         checkpointEveryBytes: own.pick([0, 20_000, Number.POSITIVE_INFINITY]),
         scrubEveryMs: this.plan.durationMs / own.pick([0.5, 4]),
-        copyFromBytes: this.plan.seed % 2 === 0 ? 0 : Number.POSITIVE_INFINITY,
       },
       watchLimits: { ...watchLimits, fragmentBytes: FRAGMENT_BYTES },
       watchProgressIntervalMs: PROGRESS_INTERVAL_MS,

@@ -40,11 +40,11 @@ export class BackendWriter {
   /** The operations and bytes of the entries in the batches since the last sync. */
   #unsynced = { ops: 0, bytes: 0 };
   #waitingForCapacity: (() => void)[] = [];
-  /** Settles when a snapshot or a copy has replaced the backend. */
+  /** Settles when a snapshot has replaced the backend. */
   #replacing: Promise<void> | undefined;
   #stopped = false;
   #isAside = false;
-  #size: BackendSize = { totalBytes: 0, liveBytes: 0, sortedBytes: 0 };
+  #size: BackendSize = { totalBytes: 0, liveBytes: 0 };
   /** The highest index that a caller waits for. */
   #demanded = 0;
   /** Cancels the pause before the next batch; undefined if there is no pause. */
@@ -67,7 +67,7 @@ export class BackendWriter {
     return this.#written.index;
   }
 
-  /** The current backend. It changes when a snapshot is installed or a copy is adopted. */
+  /** The current backend. It changes when a snapshot is installed. */
   get backend(): Backend {
     return this.#backend;
   }
@@ -178,7 +178,10 @@ export class BackendWriter {
    */
   async replace(load: () => Promise<{ readonly machine: Machine; readonly backend: Backend }>): Promise<Machine> {
     while (this.#replacing !== undefined) await this.#replacing;
-    const release = this.#hold();
+    let release = (): void => undefined;
+    this.#replacing = new Promise((resolve) => {
+      release = resolve;
+    });
     await this.#inProgress;
     const { machine, backend } = await load();
     this.#backend = backend;
@@ -188,32 +191,10 @@ export class BackendWriter {
     this.#unwrittenBytes = 0;
     this.#unsynced = { ops: 0, bytes: 0 };
     this.#persisted = Math.max(this.#persisted, machine.applied) as Index;
+    this.#replacing = undefined;
     release();
     this.#settle(machine.applied);
     return machine;
-  }
-
-  /**
-   * Switches to the copy of the backend that `finish` completes while writes are held, and reports whether it did. If
-   * `finish` returns undefined, the current backend stays. An error stops all writing, because it is then unknown which
-   * backend is current.
-   */
-  async move(finish: () => Promise<Backend | undefined>): Promise<boolean> {
-    if (this.#replacing !== undefined || this.#stopped) return false;
-    const release = this.#hold();
-    try {
-      await this.#inProgress;
-      const backend = this.#stopped ? undefined : await finish();
-      if (backend === undefined) return false;
-      this.#backend = backend;
-      return true;
-    } catch (error) {
-      this.#stopped = true;
-      throw error;
-    } finally {
-      release();
-      this.#start();
-    }
   }
 
   /** Writes no batch while `work` runs. Reads continue. Calls must not overlap. */
@@ -226,18 +207,6 @@ export class BackendWriter {
       this.#isAside = false;
       this.#start();
     }
-  }
-
-  /** Holds writes until the returned function is called. */
-  #hold(): () => void {
-    let done = (): void => undefined;
-    this.#replacing = new Promise((resolve) => {
-      done = resolve;
-    });
-    return () => {
-      this.#replacing = undefined;
-      done();
-    };
   }
 
   /** Stops writing and resolves when the write in progress has finished. */

@@ -73,14 +73,14 @@ export class Scrubber {
 
   async #step(pass: Pass): Promise<void> {
     const { clock, writer, limits, onEvent } = this.#options;
-    const { scrubBytes, fillCacheBytes, fillCacheMs, sweepRows, sweepBytes } = MEMBER_LIMITS;
+    const { scrubBytes, fillCacheBytes, fillCacheMs } = MEMBER_LIMITS;
     const fills = this.#canFillCache;
     const untilBytes = pass.bytes + (fills ? fillCacheBytes : scrubBytes);
     const untilMs = clock.nowMs() + fillCacheMs;
     const view = writer.backend.view({ isLive: true });
     try {
       while (pass.bytes < untilBytes && clock.nowMs() < untilMs && !this.#stopped) {
-        const rows = await view.scan('revision', { from: pass.from, limit: sweepRows, maxBytes: sweepBytes });
+        const rows = await view.scan('revision', { from: pass.from, limit: 1024, maxBytes: 256 * 1024 });
         for (const { key, value } of rows) {
           const at = fills ? decodeRevisionKey(key) : undefined;
           if (at !== undefined) writer.machine.cache(at, value, { displaces: false });

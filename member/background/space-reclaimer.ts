@@ -1,26 +1,24 @@
 import type { Revision } from '../../base/brand.ts';
 import { type Clock, DiskError } from '../../io/interfaces.ts';
-import type { Backend } from '../../storage/backend/backend.ts';
-import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { BackendWriter } from '../apply/backend-writer.ts';
+import { pause } from '../clients/deadline.ts';
 import type { MemberLimits } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { MemberEvent } from '../observer.ts';
 import { progressMeter } from '../progress.ts';
-import { moveToLiveCopy } from './live-copy.ts';
-import { divideRevisions } from './revision-pieces.ts';
 import { Sweep } from './sweep.ts';
+import { type Piece, type SweptState, surveyExtents, worthSweeping } from './sweep-plan.ts';
 
 export interface SpaceReclaimerOptions {
   readonly clock: Clock;
   readonly writer: BackendWriter;
   readonly backends: BackendDirectory;
-  readonly limits: Pick<MemberLimits, 'sweepRows' | 'copyFromBytes' | 'minFreeDiskBytes'>;
+  readonly limits: Pick<MemberLimits, 'sweepPieceBytes' | 'minFreeDiskBytes'>;
   /** Returns the free disk space, which is infinite if the system does not report it. */
   readonly freeBytes: () => Promise<number>;
-  /** Called before rows up to `revision` are deleted in place. */
-  readonly beforeSweep: (revision: Revision) => Promise<void>;
+  /** Returns the revision up to which rows may be deleted. See Checkpointer. */
+  readonly beforeSweep: (revision: Revision, options: { readonly isExact: boolean }) => Promise<Revision>;
   readonly onEvent: (event: MemberEvent) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -28,12 +26,8 @@ export interface SpaceReclaimerOptions {
 const ADVICE = 'enlarge the volume, or delete more keys and compact again';
 
 /**
- * Makes the backend free the space of compacted revisions. A log-structured database does that by itself only while it
- * is being written, and a store that was just emptied is often idle. Reclaiming runs only if the gain justifies
- * rewriting the rest, in pieces, and for a limited fraction of the time. Writes continue meanwhile.
- *
- * After a compaction, the dead rows still exist. They are left out of a copy (`live-copy.ts`), or deleted in place if
- * the backend is small or the disk has no space for a copy (`sweep.ts`).
+ * Frees the space of compacted revisions, whose rows stay in the backend until then. It sweeps the extents in which
+ * that pays (`sweep-plan.ts`), and all of them if a client asks for it or the disk is nearly full.
  */
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
@@ -41,8 +35,6 @@ export class SpaceReclaimer {
   #owed = 0;
   #busy: Promise<void> | undefined;
   #stopped = false;
-  /** Ends the pause after a run. */
-  #wake: (() => void) | undefined;
   /** Callers waiting for the dead rows to be deleted, however small the gain. */
   #waiting: (() => void)[] = [];
 
@@ -62,7 +54,6 @@ export class SpaceReclaimer {
     return new Promise((resolve) => {
       this.#waiting.push(resolve);
       this.#owed = Math.max(this.#owed, revision);
-      this.#wake?.();
       this.#start();
     });
   }
@@ -70,7 +61,6 @@ export class SpaceReclaimer {
   /** Stops reclaiming and resolves when the piece in progress has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#wake?.();
     await this.#busy;
     this.#releaseAll();
   }
@@ -84,7 +74,7 @@ export class SpaceReclaimer {
   }
 
   async #run(): Promise<void> {
-    const { clock, onFailure } = this.#options;
+    const { onFailure } = this.#options;
     try {
       while (this.#owed > 0 && !this.#stopped) {
         const revision = this.#owed as Revision;
@@ -92,13 +82,10 @@ export class SpaceReclaimer {
         this.#owed = 0;
         this.#waiting = [];
         try {
-          await this.#sweepIfWorth(revision, waiting.length > 0);
+          await this.#reclaim(revision, waiting.length > 0);
         } finally {
           this.#release(waiting);
         }
-        const startMs = clock.nowMs();
-        await this.#reclaim(revision);
-        if (this.#waiting.length === 0) await this.#rest((clock.nowMs() - startMs) * MEMBER_LIMITS.reclaimRestShare);
       }
     } catch (error) {
       this.#owed = 0;
@@ -109,89 +96,79 @@ export class SpaceReclaimer {
     }
   }
 
-  /** Deletes the dead rows if that is worthwhile or a caller is waiting (`isAskedFor`). */
-  async #sweepIfWorth(revision: Revision, isAskedFor: boolean): Promise<void> {
-    const { clock, writer, limits, onEvent } = this.#options;
-    const { backend, machine } = writer; // read together, so that they match
-    if (this.#stopped) return;
-    const to = encodeRevisionKey(revision + 1, 0, false);
-    const totalBytes = await backend.storedBytes('revision', { to });
-    const isTight = !(await this.#hasRoomToRewrite(backend, to));
-    const deadBytes = totalBytes - machine.size().liveBytes;
-    const isShort = (await this.#options.freeBytes()) < 2 * limits.minFreeDiskBytes;
-    if (!isAskedFor && !isShort && !isWorth(deadBytes, totalBytes)) return;
-    const startMs = clock.nowMs();
-    const options = {
-      clock,
-      to,
-      sweepRows: limits.sweepRows,
-      restShare: isAskedFor || isShort ? MEMBER_LIMITS.awaitedSweepRestShare : MEMBER_LIMITS.sweepRestShare,
-      isStopped: () => this.#stopped,
-      onBytes: progressMeter(clock, (doneBytes) => onEvent({ type: 'storeSweeping', doneBytes, totalBytes })),
+  async #reclaim(revision: Revision, isAskedFor: boolean): Promise<void> {
+    const { clock, writer, backends, limits, freeBytes, beforeSweep, onEvent } = this.#options;
+    await writer.replaced();
+    const state = { backend: backends.backend, machine: writer.machine };
+    const isExact = isAskedFor || (await freeBytes()) < 2 * limits.minFreeDiskBytes;
+    const choose = async (through: number): Promise<readonly Piece[]> => {
+      await state.backend.seal();
+      const extents = await surveyExtents(state, through, clock);
+      return isExact ? extents : worthSweeping(extents);
     };
-    const hasSpace = async (): Promise<boolean> => (await this.#options.freeBytes()) > 2 * limits.minFreeDiskBytes;
-    const isCopied = !isTight && totalBytes >= limits.copyFromBytes;
-    const copied = isCopied ? await moveToLiveCopy({ ...this.#options, ...options, hasSpace }) : undefined;
-    const rows = copied ?? (await this.#sweep(new Sweep({ backend, machine }, options), revision, { to }));
-    if (!this.#stopped) onEvent({ type: 'storeSwept', revision, rows, durationMs: clock.nowMs() - startMs });
-  }
-
-  /** Deletes the dead rows in place, and returns their number. */
-  async #sweep(sweep: Sweep, revision: Revision, { to }: { readonly to: Uint8Array }): Promise<number> {
-    const { writer, beforeSweep, freeBytes, onEvent } = this.#options;
-    await beforeSweep(revision);
-    if (await this.#hasRoomToRewrite(writer.backend, to)) await sweep.all();
-    else {
-      const neededBytes = await sweep.byExtents({ freeBytes, withoutWrites: (work) => writer.standAside(work) });
-      if (neededBytes > 0) onEvent({ type: 'spaceNotReclaimed', neededBytes, advice: ADVICE });
-    }
-    return sweep.rows;
-  }
-
-  /** Reports whether the disk has space for a second copy of the rows that stay, and for concurrent writes. */
-  async #hasRoomToRewrite(backend: Backend, to: Uint8Array): Promise<boolean> {
-    const { writer, limits } = this.#options;
-    const [{ totalBytes }, laterBytes] = await Promise.all([
-      backend.size(),
-      backend.storedBytes('revision', { from: to }),
-    ]);
-    const keptBytes = Math.min(totalBytes, writer.machine.size().liveBytes + laterBytes);
-    return (await this.#options.freeBytes()) > keptBytes * MEMBER_LIMITS.copySpaceFactor + 2 * limits.minFreeDiskBytes;
-  }
-
-  async #reclaim(revision: Revision): Promise<void> {
-    const { clock, writer, onEvent } = this.#options;
-    if (this.#stopped) return;
-    const { backend, machine } = writer;
-    const range = { to: encodeRevisionKey(revision + 1, 0, false) };
-    let storedBytes = await backend.storedBytes('revision', range);
-    if (!isWorth(storedBytes - machine.size().liveBytes, storedBytes)) return;
-    if (!(await this.#hasRoomToRewrite(backend, range.to))) return;
+    if (!isExact && !mayHaveGarbage(state)) return;
+    let extents = await choose(revision);
+    if (extents.length === 0) return;
+    const through = await beforeSweep(revision, { isExact });
+    if (through < revision) extents = await choose(through);
     const startMs = clock.nowMs();
-    let wonBytes: number;
-    do {
-      await this.#reclaimOnce(backend, revision);
-      const leftBytes = await backend.storedBytes('revision', range);
-      wonBytes = storedBytes - leftBytes;
-      storedBytes = leftBytes;
-    } while (
-      !this.#stopped &&
-      wonBytes >= MEMBER_LIMITS.minReclaimBytes &&
-      isWorth(storedBytes - machine.size().liveBytes, storedBytes)
-    );
-    if (!this.#stopped) onEvent({ type: 'spaceReclaimed', revision, durationMs: clock.nowMs() - startMs });
+    let rows = 0;
+    for (;;) {
+      const pace = this.#pacer(state, { extents, rests: !isExact });
+      const sweep = new Sweep(state, {
+        through,
+        pieceBytes: limits.sweepPieceBytes,
+        freeBytes,
+        withoutWrites: (work) => writer.standAside(work),
+        pace,
+        isStopped: () => this.#stopped,
+      });
+      const neededBytes = await sweep.run(extents);
+      rows += sweep.rows;
+      if (this.#stopped) return;
+      if (neededBytes > 0 && sweep.rows === 0) onEvent({ type: 'spaceNotReclaimed', neededBytes, advice: ADVICE });
+      if (neededBytes === 0 || sweep.rows === 0) break;
+      extents = await choose(through); // the freed space may be enough for those that did not fit
+    }
+    if (rows > 0) onEvent({ type: 'storeSwept', revision: through, rows, durationMs: clock.nowMs() - startMs });
   }
 
-  /** Reclaims once, in pieces sized by the sorted bytes only, because one table file may refer to all blob files. */
-  async #reclaimOnce(backend: Backend, revision: Revision): Promise<void> {
-    const { sortedBytes } = await backend.size();
-    const count = Math.ceil(sortedBytes / MEMBER_LIMITS.reclaimPieceBytes);
-    const ends = await divideRevisions(backend, { end: revision + 1, count, pause: () => this.#rest(1) });
-    for (const [i, end] of ends.entries()) {
-      if (this.#stopped) return;
-      const range = { from: encodeRevisionKey(ends[i - 1] ?? 0, 0, false), to: encodeRevisionKey(end, 0, false) };
-      await backend.reclaim('revision', range);
-    }
+  /** Returns a sweep's `pace`, which reports the progress, rests, and waits for the backend's readers. */
+  #pacer(
+    { backend }: SweptState,
+    { extents, rests }: { readonly extents: readonly Piece[]; readonly rests: boolean },
+  ): (doneBytes: number) => Promise<void> {
+    const { clock, onEvent } = this.#options;
+    const totalBytes = extents.reduce((sum, { storedBytes }) => sum + storedBytes, 0);
+    const onBytes = progressMeter(clock, (doneBytes) => onEvent({ type: 'storeSweeping', doneBytes, totalBytes }));
+    let sinceMs = clock.nowMs();
+    return async (doneBytes) => {
+      onBytes(doneBytes);
+      const restMs = (clock.nowMs() - sinceMs) * MEMBER_LIMITS.sweepRestShare;
+      if (rests) await pause(clock, Math.min(restMs, MEMBER_LIMITS.sweepWaitMs));
+      await this.#untilUnread(backend, { totalBytes, isPatient: rests });
+      sinceMs = clock.nowMs();
+    };
+  }
+
+  /**
+   * A snapshot or a base pins the files that it reads, so a sweep beside it would add to the disk and free nothing.
+   * Only a waiting client justifies that, and only on a disk with ample space.
+   */
+  async #untilUnread(
+    backend: SweptState['backend'],
+    { totalBytes, isPatient }: { readonly totalBytes: number; readonly isPatient: boolean },
+  ): Promise<void> {
+    const { clock, freeBytes, limits } = this.#options;
+    const isHurried = async (): Promise<boolean> =>
+      (!isPatient || this.#waiting.length > 0) && (await freeBytes()) > 2 * (totalBytes + limits.minFreeDiskBytes);
+    let isUnread = false;
+    const unread = backend.unread().then(() => {
+      isUnread = true;
+    });
+    unread.catch(() => undefined); // the race may not be reached
+    while (!isUnread && !this.#stopped && !(await isHurried()))
+      await Promise.race([unread, pause(clock, MEMBER_LIMITS.sweepWaitMs)]);
   }
 
   #release(waiting: readonly (() => void)[]): void {
@@ -202,24 +179,10 @@ export class SpaceReclaimer {
     this.#release(this.#waiting);
     this.#waiting = [];
   }
-
-  async #rest(durationMs: number): Promise<void> {
-    if (this.#stopped || durationMs <= 0) return;
-    await new Promise<void>((resolve) => {
-      const cancel = this.#options.clock.after(durationMs, resolve);
-      this.#wake = () => {
-        cancel();
-        resolve();
-      };
-    });
-    this.#wake = undefined;
-  }
 }
 
-/**
- * Reports whether reclaiming is worthwhile. Callers subtract all live bytes, even those above the compact revision,
- * which errs towards reclaiming too rarely.
- */
-function isWorth(deadBytes: number, storedBytes: number): boolean {
-  return deadBytes >= MEMBER_LIMITS.minReclaimBytes && deadBytes >= MEMBER_LIMITS.minReclaimShare * storedBytes;
+/** Reports whether a survey of the extents could find enough. The estimate includes the history that is not compacted. */
+function mayHaveGarbage({ backend, machine }: SweptState): boolean {
+  const deadBytes = backend.packKeys.totalBytes - machine.size().liveBytes;
+  return deadBytes >= MEMBER_LIMITS.minReclaimBytes || backend.extents().some(({ hasGarbage }) => hasGarbage);
 }

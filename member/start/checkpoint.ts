@@ -15,7 +15,7 @@ import type { MemberMetadata } from './metadata.ts';
 /** The magic number. It also detects a file written with another byte order. */
 const MARK = 0x4b434b31;
 const FOOT_BYTES = 12;
-const FORMAT = 4;
+const FORMAT = 5;
 
 /** The backend whose rows a checkpoint indexes. */
 export interface CheckpointOwner extends MemberMetadata {

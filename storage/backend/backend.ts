@@ -87,16 +87,14 @@ export interface Backend {
   /** Makes all previous writes durable. */
   sync(): Promise<void>;
   size(): Promise<BackendSize>;
-  /** Estimates the bytes that a range of `space` occupies, including deleted and overwritten rows not yet reclaimed. */
-  storedBytes(space: Keyspace, range: BackendRange): Promise<number>;
   /**
-   * Frees the space of deleted and overwritten rows in the range, except those that a view needs. It rewrites the rest
-   * of every extent that the range touches, while reads and writes continue, and needs that much free space meanwhile.
-   * Calls must not overlap. `close()` waits for it.
+   * Frees the space of deleted and overwritten revisions in the range, except those that a view needs. It rewrites the
+   * rest of every extent that the range touches, while reads and writes continue, and needs that much free space
+   * meanwhile. Calls must not overlap. `close()` waits for it.
    */
-  reclaim(space: Keyspace, range: BackendRange): Promise<void>;
-  /** Returns the last key of each extent in order. An extent is a range of synced rows that shares no file with others. */
-  extents(space: Keyspace): readonly Uint8Array[];
+  reclaim(range: BackendRange): Promise<void>;
+  /** Returns the extents of the revisions, in order. */
+  extents(): readonly Extent[];
   /** Like `sync`, and keeps the next few writes from joining extents that they do not touch. */
   seal(): Promise<void>;
   /** Resolves when no view is open, frozen or not. */
@@ -117,8 +115,13 @@ export interface BackendSize {
   readonly totalBytes: number;
   /** The estimated size of the rows that are neither deleted nor overwritten. */
   readonly liveBytes: number;
-  /** The bytes stored in key order, for which reclaiming a range rewrites only that range. */
-  readonly sortedBytes: number;
+}
+
+/** A range of synced rows that shares no file with others. It begins after the previous one. */
+export interface Extent {
+  readonly last: Uint8Array;
+  /** Whether some of its rows were deleted or overwritten, and their space is not reclaimed yet. */
+  readonly hasGarbage: boolean;
 }
 
 /** The range [from, to). An undefined bound means the start or the end of the keyspace. */
@@ -128,12 +131,12 @@ export interface BackendRange {
 }
 
 /** Opens and removes backends by path, so that a snapshot can be loaded beside the backend that it replaces. */
-export interface BackendStore {
+export interface BackendStore<Opened extends Backend = Backend> {
   /**
    * Opens a backend, creating it if it does not exist. One of an earlier `order` is opened only for reading.
    * Errors: LOCKED if it is open elsewhere, CORRUPT if it has a different order.
    */
-  open(path: string, order?: KeyOrder): Promise<Backend>;
+  open(path: string, order?: KeyOrder): Promise<Opened>;
   /** Removes a closed backend. Does nothing if it does not exist. */
   remove(path: string): Promise<void>;
   /** Durably renames a closed backend. `to` must not exist. Does nothing if `from` does not exist. */

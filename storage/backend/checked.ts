@@ -9,6 +9,7 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
+  Extent,
   FrozenView,
   Keyspace,
   ViewOptions,
@@ -112,16 +113,12 @@ class CheckedBackend implements Backend {
     return this.#inner.size();
   }
 
-  storedBytes(space: Keyspace, range: BackendRange): Promise<number> {
-    return this.#inner.storedBytes(space, range);
+  reclaim(range: BackendRange): Promise<void> {
+    return this.#reportDamage(() => this.#inner.reclaim(range));
   }
 
-  reclaim(space: Keyspace, range: BackendRange): Promise<void> {
-    return this.#reportDamage(() => this.#inner.reclaim(space, range));
-  }
-
-  extents(space: Keyspace): readonly Uint8Array[] {
-    return this.#inner.extents(space);
+  extents(): readonly Extent[] {
+    return this.#inner.extents();
   }
 
   unread(): Promise<void> {

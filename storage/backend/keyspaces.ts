@@ -53,10 +53,6 @@ export class DatabaseKeys {
     return buffer;
   }
 
-  isIn(space: Keyspace, key: Uint8Array): boolean {
-    return key[0] === this.#firstBytes[space];
-  }
-
   /** Returns the prefixed start and end of a range. */
   range(space: Keyspace, { from, to }: BackendRange): readonly [Buffer, Buffer] {
     return [this.of(space, from ?? NOTHING), to === undefined ? this.endOf(space) : this.of(space, to)];

@@ -10,7 +10,7 @@ export const BACKEND_LIMITS = {
   maxQueuedBytes: 512 * 1024 * 1024,
   /** Size of a RocksDB memtable. It determines how much a restart replays and the size of the first table files. */
   writeBufferBytes: 8 * 1024 * 1024,
-  /** Cache for the blocks of table files. Most packs are in blob files, which only the system caches. */
+  /** Cache for the blocks of table files. */
   blockCacheBytes: 64 * 1024 * 1024,
   /** Number of memtables: one is active and the others wait to be flushed. When all are full, writes wait. */
   writeBuffers: 3,
@@ -25,7 +25,7 @@ export const BACKEND_LIMITS = {
   earlySyncBytes: 8 * 1024 * 1024,
   earlySyncMs: 25,
   compactionLookMs: 50,
-  /** How many of the newest files may be growing: one table file and one blob file per thread. */
+  /** How many of the newest files may be growing: one for each thread and column family. */
   growingFiles: 4,
   /** A database is deleted in steps of about this size, with a pause after each. */
   removedAtOnceBytes: 16 * 1024 * 1024,
@@ -42,8 +42,6 @@ export const BACKEND_LIMITS = {
   threadNiceness: 5,
   /** The items of a stream that are requested before its consumer needs them. */
   itemsAhead: 3,
-  /** Row counts are exact up to this number and estimated above it. */
-  countedRows: 1000,
   /** Longer keys take a slower path through the binding. */
   shortKeyBytes: 2048,
   /** Maximum size of a pack of rows. A value that is not cached costs the read of its whole pack. */

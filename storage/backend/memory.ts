@@ -5,11 +5,11 @@ import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 import type {
   Backend,
   BackendOp,
-  BackendRange,
   BackendRow,
   BackendSize,
   BackendStore,
   BackendView,
+  Extent,
   Keyspace,
 } from './backend.ts';
 import { DatabaseKeys } from './keyspaces.ts';
@@ -232,30 +232,19 @@ class MemoryBackend implements Backend {
     return this.sync();
   }
 
-  async storedBytes(space: Keyspace, range: BackendRange): Promise<number> {
-    await this.#pause();
-    const [from, to] = this.#state.keys.range(space, range).map(byteString);
-    let bytes = 0;
-    for (const cursor = this.#state.rows.cursor(from ?? ''); cursor.valid; cursor.next()) {
-      if (cursor.key >= (to ?? '')) break;
-      bytes += cursor.key.length + cursor.value.value.length;
-    }
-    return bytes;
-  }
-
   /** Frees nothing, because deleted rows take no space here. */
   async reclaim(): Promise<void> {
     await this.#pause();
   }
 
   /** Divides the rows into small extents, so that the simulator has several. */
-  extents(space: Keyspace): readonly Uint8Array[] {
-    const [from = '', to = ''] = this.#state.keys.range(space, {}).map(byteString);
-    const ends: Uint8Array[] = [];
-    let count = 0;
+  extents(): readonly Extent[] {
+    const [from = '', to = ''] = this.#state.keys.range('revision', {}).map(byteString);
+    const keys: Uint8Array[] = [];
     for (const cursor = this.#state.rows.cursor(from); cursor.valid && cursor.key < to; cursor.next())
-      if (++count % EXTENT_ROWS === 0) ends.push(cursor.value.key);
-    return ends;
+      keys.push(cursor.value.key);
+    const ends = keys.filter((_, i) => (i + 1) % EXTENT_ROWS === 0 || i === keys.length - 1);
+    return ends.map((last) => ({ last, hasGarbage: false }));
   }
 
   async size(): Promise<BackendSize> {
@@ -264,7 +253,7 @@ class MemoryBackend implements Backend {
     for (const cursor = this.#state.rows.cursor(''); cursor.valid; cursor.next()) {
       bytes += cursor.key.length + cursor.value.value.length;
     }
-    return { totalBytes: bytes, liveBytes: bytes, sortedBytes: bytes };
+    return { totalBytes: bytes, liveBytes: bytes };
   }
 
   /** Does not wait for views, because each has its own copy of the rows. */

@@ -1,4 +1,4 @@
-import { compareBytes } from '../../base/bytes.ts';
+import { compareBytes, keyBehind } from '../../base/bytes.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type {
   Backend,
@@ -8,6 +8,7 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
+  Extent,
   FrozenView,
   Keyspace,
   ViewOptions,
@@ -16,10 +17,12 @@ import { checkedStore } from './checked.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 import { PackKeys } from './pack-keys.ts';
 import { PackedView, rowsOfPack } from './packed-view.ts';
-import { PACKED_SPACE, packed } from './packs.ts';
+import { PACKED_SPACE, type PackPut, packed } from './packs.ts';
+import { piecesOf } from './pieces.ts';
 import { sizeOfWrite } from './write-queue.ts';
 
 type Ops = readonly BackendOp[];
+type PackOp = PackPut | Extract<BackendOp, { op: 'delete' }>;
 
 /**
  * Wraps a store so that the revisions of each write are stored in packs (`packs.ts`) and other values get checksums
@@ -28,7 +31,7 @@ type Ops = readonly BackendOp[];
  * and rewrites the affected packs, which is cheap only for many rows at once in key order. A damaged pack fails the
  * read with DiskError CORRUPT and is reported to `onDamage`.
  */
-export function packedStore(store: BackendStore, onDamage: (error: DiskError) => void): BackendStore {
+export function packedStore(store: BackendStore, onDamage: (error: DiskError) => void): BackendStore<PackedBackend> {
   const checked = checkedStore(store, onDamage, PACKED_SPACE);
   return {
     ...checked,
@@ -36,7 +39,7 @@ export function packedStore(store: BackendStore, onDamage: (error: DiskError) =>
   };
 }
 
-class PackedBackend implements Backend {
+export class PackedBackend implements Backend {
   readonly packKeys = new PackKeys();
   readonly #inner: Backend;
   readonly #path: string;
@@ -153,20 +156,66 @@ class PackedBackend implements Backend {
     await this.#inner.seal();
   }
 
-  size(): Promise<BackendSize> {
-    return this.#inner.size();
+  /** Counts the rows before their compression, as a snapshot and the quota do. */
+  async size(): Promise<BackendSize> {
+    const { totalBytes, liveBytes } = await this.#inner.size();
+    const rowBytes = this.packKeys.totalBytes;
+    return { totalBytes: Math.max(totalBytes, rowBytes), liveBytes: Math.max(liveBytes, rowBytes) };
   }
 
-  storedBytes(space: Keyspace, range: BackendRange): Promise<number> {
-    return this.#inner.storedBytes(space, range);
+  /** Reports whether `purge` would delete a row. Errors: DiskError. */
+  async hasRow(range: Required<BackendRange>, isDead: (row: BackendRow) => boolean): Promise<boolean> {
+    for await (const packs of this.#packsIn(range)) if (packs.some(({ rows }) => rows.some(isDead))) return true;
+    return false;
   }
 
-  reclaim(space: Keyspace, range: BackendRange): Promise<void> {
-    return this.#inner.reclaim(space, range);
+  /**
+   * Deletes the dead rows of the packs whose keys are in the range, in order, and returns their number. Other writes
+   * may only append meanwhile. Errors: DiskError.
+   */
+  async purge(range: Required<BackendRange>, isDead: (row: BackendRow) => boolean): Promise<number> {
+    let deleted = 0;
+    for await (const packs of this.#packsIn(range)) {
+      const deletes: PackOp[] = [];
+      /** The remaining rows of each run of changed packs. */
+      const runs: BackendRow[][] = [[]];
+      for (const { key, rows } of packs) {
+        const kept = rows.filter((row) => !isDead(row));
+        deleted += rows.length - kept.length;
+        if (kept.length === rows.length) runs.push([]);
+        else {
+          deletes.push({ op: 'delete', space: PACKED_SPACE, key });
+          runs.at(-1)?.push(...kept);
+        }
+      }
+      await this.#writePacked([], [...deletes, ...runs.flatMap(packed)]);
+    }
+    return deleted;
   }
 
-  extents(space: Keyspace): readonly Uint8Array[] {
-    return this.#inner.extents(space);
+  /** Yields the packs whose keys are in the range, and corrects `packKeys`, which a checkpoint may have from before a purge. */
+  async *#packsIn(range: Required<BackendRange>): AsyncGenerator<readonly Pack[], void> {
+    const view = this.#inner.view({ isLive: true });
+    let { from } = range;
+    try {
+      for await (const rows of piecesOf(view, PACKED_SPACE, { from, to: range.to })) {
+        const to = keyBehind((rows.at(-1) as BackendRow).key);
+        this.packKeys.deleteRange(from, to);
+        from = to;
+        yield rows.map((row) => this.#learned(row));
+      }
+      this.packKeys.deleteRange(from, range.to);
+    } finally {
+      await view.close();
+    }
+  }
+
+  reclaim(range: BackendRange): Promise<void> {
+    return this.#inner.reclaim(range);
+  }
+
+  extents(): readonly Extent[] {
+    return this.#inner.extents();
   }
 
   unread(): Promise<void> {
@@ -182,7 +231,7 @@ class PackedBackend implements Backend {
   /**
    * Returns the packs for a write that only appends after all existing rows, or undefined if it may do anything else.
    */
-  #newPacks(ops: Ops): Ops | undefined {
+  #newPacks(ops: Ops): readonly PackOp[] | undefined {
     const rows: BackendRow[] = [];
     let last = this.#lastKey;
     for (const op of ops) {
@@ -195,9 +244,12 @@ class PackedBackend implements Backend {
     return packed(rows);
   }
 
-  #writePacked(ops: Ops, ofPacks: Ops, options?: { readonly sync?: boolean }): Promise<void> {
+  #writePacked(ops: Ops, ofPacks: readonly PackOp[], options?: { readonly sync?: boolean }): Promise<void> {
     const others = ops.filter(({ space }) => space !== PACKED_SPACE);
-    for (const { op, key } of ofPacks) this.packKeys[op === 'put' ? 'add' : 'delete'](key);
+    for (const pack of ofPacks) {
+      if (pack.op === 'put') this.packKeys.add(pack);
+      else this.packKeys.delete(pack.key);
+    }
     const written = this.#inner.write([...ofPacks, ...others], options);
     this.#newest = written.catch(() => undefined);
     return written;
@@ -205,7 +257,7 @@ class PackedBackend implements Backend {
 
   async #rewrite(ops: Ops, options?: { readonly sync?: boolean }): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    let packs: Ops;
+    let packs: readonly PackOp[];
     try {
       packs = this.#newPacks(ops) ?? (await this.#changedPacks(ops));
     } catch (error) {
@@ -219,10 +271,10 @@ class PackedBackend implements Backend {
    * Returns the operations that rewrite the packs affected by a write. Deletes come first, since a pack's key may be
    * reused.
    */
-  async #changedPacks(ops: Ops): Promise<Ops> {
+  async #changedPacks(ops: Ops): Promise<readonly PackOp[]> {
     const changes = sortedChanges(ops);
-    const puts: BackendOp[] = [];
-    const deletes: BackendOp[] = [];
+    const puts: PackOp[] = [];
+    const deletes: PackOp[] = [];
     /** Consecutive rows of the packs being rewritten. */
     let rows: BackendRow[] = [];
     const pack = (): void => {
@@ -265,7 +317,7 @@ class PackedBackend implements Backend {
   /** Opens a pack that a scan has found, and records its key. Errors: CORRUPT. */
   #learned(row: BackendRow): Pack {
     const pack = this.#opened(row);
-    this.packKeys.add(row.key);
+    this.packKeys.add(pack);
     return pack;
   }
 

@@ -15,7 +15,8 @@ export const PACKED_SPACE = 'revision';
  * 4 B, key, value. A CRC-32 of the keyspace, the pack's key and all preceding bytes follows. Numbers are little endian.
  */
 
-type Put = Extract<BackendOp, { op: 'put' }>;
+/** The write of a pack, with the rows that it holds. */
+export type PackPut = Extract<BackendOp, { op: 'put' }> & { readonly rows: readonly BackendRow[] };
 
 const ROW_HEAD_BYTES = 6;
 const CHECKSUM_BYTES = 4;
@@ -23,8 +24,8 @@ const MAX_KEY_BYTES = 0xffff;
 const FIRST_CHECKSUM = crc32(Uint8Array.of(PREFIX_OF[PACKED_SPACE]));
 
 /** Packs `rows`, which must be in key order. A pack holds about BACKEND_LIMITS.packBytes at most, or one larger row. */
-export function packed(rows: readonly BackendRow[]): readonly Put[] {
-  const packs: Put[] = [];
+export function packed(rows: readonly BackendRow[]): readonly PackPut[] {
+  const packs: PackPut[] = [];
   for (let first = 0; first < rows.length; ) {
     let sizeBytes = sizeInPack(rows[first] as BackendRow);
     let end = first + 1;
@@ -44,7 +45,7 @@ function sizeInPack({ key, value }: BackendRow): number {
 }
 
 /** Returns the pack of rows[first, end), whose packed size is `sizeBytes`. */
-function packOf(rows: readonly BackendRow[], first: number, end: number, sizeBytes: number): Put {
+function packOf(rows: readonly BackendRow[], first: number, end: number, sizeBytes: number): PackPut {
   const bytes = allocateBytes(sizeBytes + CHECKSUM_BYTES);
   let at = 0;
   for (let i = first; i < end; i++) {
@@ -61,7 +62,7 @@ function packOf(rows: readonly BackendRow[], first: number, end: number, sizeByt
   }
   const { key } = rows[end - 1] as BackendRow;
   writeUint32(bytes, at, checksumOf(key, bytes.subarray(0, at)));
-  return { op: 'put', space: PACKED_SPACE, key, value: bytes };
+  return { op: 'put', space: PACKED_SPACE, key, value: bytes, rows: rows.slice(first, end) };
 }
 
 /** Returns the rows of a pack as views of its bytes, or undefined if it is damaged or belongs to another key. */

@@ -12,8 +12,6 @@ export interface RocksOptions {
   readonly writeBufferBytes?: number;
   /** Lowers the size of the block cache. All databases of a process share it, and the first to open sets it. */
   readonly maxCacheBytes?: number;
-  /** Enables LZ4. Off by default, so that `size()` reflects the stored bytes and compactions use less CPU. */
-  readonly compression?: boolean;
   /** Replaces BACKEND_LIMITS.leastThreadedBytes. */
   readonly leastThreadedBytes?: number;
   /** Called the first time that a database cannot be frozen for another thread. It is then read on the calling one. */
@@ -28,7 +26,10 @@ export interface OpenDatabase {
   readonly revisions: RocksDatabase;
   /** The column family of all other keyspaces. It equals `revisions` in the earlier orders. */
   readonly others: RocksDatabase;
-  /** Starts an atomic transaction. With `hasSnapshot`, it reads the state as of its first read. */
+  /**
+   * Starts an atomic transaction. With `hasSnapshot`, it reads the state as of its first read. Iterate only through
+   * one: the package keeps other iterators in a pool, where they pin the files of their time.
+   */
   transaction(options: { readonly hasSnapshot: boolean }): Transaction;
   /** Flushes the memtables of all column families atomically. Occupies a pool thread until done. */
   flush(): Promise<void>;
@@ -61,7 +62,8 @@ export async function openDatabase(
       readOnly: options.readOnly,
       // Skips conflict checks for transactions without a snapshot. There is only one writer.
       pessimistic: true,
-      compression: options.compression ? 'lz4' : 'none',
+      compression: 'none',
+      adviseRandomOnOpen: false, // lets the system read ahead for scans
       writeBufferSize: options.writeBufferBytes ?? BACKEND_LIMITS.writeBufferBytes,
       maxWriteBufferNumber: BACKEND_LIMITS.writeBuffers,
       maxWriteBufferSizeToMaintain: 1, // conflict history is not used
@@ -73,8 +75,10 @@ export async function openDatabase(
     });
     const revisions = new RocksDatabase(store).open();
     const isApart = order === 'revisionsApart';
+    const transaction: OpenDatabase['transaction'] = ({ hasSnapshot }) =>
+      new Transaction(store, { disableSnapshot: !hasSnapshot });
     try {
-      assertOrder(revisions, path, order);
+      assertOrder({ revisions, transaction }, path, order);
     } catch (error) {
       revisions.close();
       throw error;
@@ -88,7 +92,7 @@ export async function openDatabase(
       revisions,
       others,
       flush,
-      transaction: ({ hasSnapshot }) => new Transaction(store, { disableSnapshot: !hasSnapshot }),
+      transaction,
       close: async () => {
         try {
           await flush();
@@ -112,12 +116,17 @@ export async function openDatabase(
  * Throws CORRUPT if the database uses another key order. Read in the wrong order it would appear to have no revisions
  * or no applied index, and the member would start with all data lost.
  */
-function assertOrder(revisions: RocksDatabase, path: string, order: KeyOrder): void {
+function assertOrder(open: Pick<OpenDatabase, 'revisions' | 'transaction'>, path: string, order: KeyOrder): void {
   const [start, end] = STRANGE[order];
-  const isOther =
-    (order !== 'revisionsApart' && revisions.columns.includes(OTHERS)) ||
-    [...revisions.getRange({ start, end, limit: 1, values: false })].length > 0;
-  if (isOther) throw new DiskError('CORRUPT', path, 'this database has an unexpected keyspace order');
+  const reader = open.transaction({ hasSnapshot: false });
+  try {
+    const isOther =
+      (order !== 'revisionsApart' && open.revisions.columns.includes(OTHERS)) ||
+      [...reader.getRange({ start, end, limit: 1, values: false })].length > 0;
+    if (isOther) throw new DiskError('CORRUPT', path, 'this database has an unexpected keyspace order');
+  } finally {
+    reader.abort();
+  }
 }
 
 /**

@@ -1,3 +1,5 @@
+import type { Extent } from './backend.ts';
+
 /** A table file's smallest and largest key in RocksDB's property `rocksdb.sstables`. */
 const FILE_RANGE = /\['([0-9A-F]*)' seq:\d+, type:\d+ \.\. '([0-9A-F]*)' seq:\d+, type:\d+\]/g;
 
@@ -5,17 +7,15 @@ const FILE_RANGE = /\['([0-9A-F]*)' seq:\d+, type:\d+ \.\. '([0-9A-F]*)' seq:\d+
 const filesIn = (tables: string) =>
   [...tables.matchAll(FILE_RANGE)].map(([, first = '', last = '']) => ({ first, last }));
 
-/** Returns the last key of each group of table files that overlap, in order. `tables` is RocksDB's list of the files. */
-export function extentEnds(tables: string): readonly Buffer[] {
-  const files = filesIn(tables);
-  files.sort((a, b) => (a.first < b.first ? -1 : 1));
-  const ends: string[] = [];
-  for (const { first, last } of files) {
-    const end = ends.at(-1);
-    if (end === undefined || first > end) ends.push(last);
-    else if (last > end) ends[ends.length - 1] = last;
+/** Returns the groups of table files that overlap, in order. `tables` is RocksDB's list of the files. */
+export function extentsIn(tables: string): readonly Extent[] {
+  const groups: { last: string; hasGarbage: boolean }[] = [];
+  for (const { first, last } of filesIn(tables).sort((a, b) => (a.first < b.first ? -1 : 1))) {
+    const group = groups.at(-1);
+    if (group === undefined || first > group.last) groups.push({ last, hasGarbage: false });
+    else Object.assign(group, { last: last > group.last ? last : group.last, hasGarbage: true });
   }
-  return ends.map((end) => Buffer.from(end, 'hex'));
+  return groups.map((group) => ({ ...group, last: Buffer.from(group.last, 'hex') }));
 }
 
 /** Returns the first and last key of each file in level 0 that overlaps no other. */

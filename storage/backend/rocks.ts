@@ -9,6 +9,7 @@ import type {
   BackendSize,
   BackendStore,
   BackendView,
+  Extent,
   FrozenView,
   KeyOrder,
   Keyspace,
@@ -21,7 +22,7 @@ import { LookupQueue } from './lookup-queue.ts';
 import { removeDatabase } from './remove-database.ts';
 import { type OpenDatabase, openDatabase, type RocksOptions } from './rocks-database.ts';
 import { toBackendError } from './rocks-error.ts';
-import { extentEnds, loneNewFiles } from './rocks-extents.ts';
+import { extentsIn, loneNewFiles } from './rocks-extents.ts';
 import { Checkpoints, removeCheckpoints } from './rocks-frozen.ts';
 import { RocksView } from './rocks-view.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -131,52 +132,35 @@ class RocksBackend implements Backend {
     await this.#queue.add([], true);
   }
 
-  /**
-   * Estimates from the range's share of its keyspace's rows. Other keyspaces are ignored: nearly all data is revisions.
-   */
-  async storedBytes(space: Keyspace, range: BackendRange): Promise<number> {
-    const all = this.#keys.range(space, {});
-    const some = this.#keys.range(space, range);
-    const database = this.#familyOf(space);
-    const share = this.#callSync(() => {
-      let count = ([start, end]: readonly [Buffer, Buffer]): number => database.estimateCount({ start, end }).count;
-      // Estimates have the granularity of a table block, which holds the keys of about a hundred packs.
-      if (count(all) < BACKEND_LIMITS.countedRows) count = ([start, end]) => database.getKeysCount({ start, end });
-      return Math.min(1, count(some) / Math.max(1, count(all)));
-    });
-    return Math.round(share * (await this.size()).totalBytes);
-  }
-
   /** Flushes the memtable and compacts on RocksDB's own threads, while a pool thread waits. */
-  async reclaim(space: Keyspace, range: BackendRange): Promise<void> {
-    const [start, end] = this.#keys.range(space, range);
+  async reclaim(range: BackendRange): Promise<void> {
+    const [start, end] = this.#keys.range('revision', range);
     this.#earlySync.wake();
-    // Only a bottommost compaction frees all garbage in blob files.
-    await this.#call(() => this.#familyOf(space).compact({ start, end, bottommost: true }));
+    // Earlier releases kept values in blob files. One is deleted only when all table files that refer to it are rewritten.
+    const isForced = (): boolean => this.#property('num-blob-files') > 0;
+    await this.#call(() => this.#open.revisions.compact({ start, end, bottommost: isForced() }));
   }
 
-  extents(space: Keyspace): readonly Uint8Array[] {
-    return extentEnds(this.#tablesOf(space)).flatMap((end) => (this.#keys.isIn(space, end) ? [end.subarray(1)] : []));
+  extents(): readonly Extent[] {
+    return extentsIn(this.#tables()).map((extent) => ({ ...extent, last: extent.last.subarray(1) }));
   }
 
   /** RocksDB merges the small files of level 0, however far apart their keys are. It moves these without rewriting them. */
   async seal(): Promise<void> {
     await this.sync();
-    for (const [start, end] of loneNewFiles(this.#tablesOf('revision')))
+    for (const [start, end] of loneNewFiles(this.#tables()))
       await this.#call(() => this.#open.revisions.compact({ start, end }));
   }
 
-  #tablesOf(space: Keyspace): string {
-    return this.#callSync(() => this.#familyOf(space).getDBProperty('rocksdb.sstables') ?? '');
+  #tables(): string {
+    return this.#callSync(() => this.#open.revisions.getDBProperty('rocksdb.sstables') ?? '');
   }
 
   async size(): Promise<BackendSize> {
     return this.#callSync(() => {
       const memoryBytes = this.#property('cur-size-all-mem-tables'); // will be on disk
-      const sortedBytes = this.#property('total-sst-files-size');
       return {
-        sortedBytes,
-        totalBytes: sortedBytes + this.#property('total-blob-file-size') + memoryBytes,
+        totalBytes: this.#property('total-sst-files-size') + this.#property('total-blob-file-size') + memoryBytes,
         liveBytes:
           this.#property('estimate-live-data-size') - this.#property('live-blob-file-garbage-size') + memoryBytes,
       };

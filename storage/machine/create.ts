@@ -14,6 +14,7 @@ import { checkpointBlocks } from '../mvcc/checkpoint.ts';
 import { isWanted } from '../mvcc/compaction.ts';
 import { type HashKv, planHash } from '../mvcc/hash.ts';
 import { type HistoryRow, historyOf } from '../mvcc/history.ts';
+import { keptBytes } from '../mvcc/kept-bytes.ts';
 import type { Repack } from '../mvcc/keys.ts';
 import { type EntryInput, type Need, NO_INPUT, type RevisionPair } from '../mvcc/loaded-values.ts';
 import { planRange } from '../mvcc/range.ts';
@@ -190,6 +191,10 @@ export class ReplicatedMachine implements Machine {
 
   compactionStep(maxKeys: number): boolean {
     return this.#state.compaction.step(maxKeys);
+  }
+
+  keptBytes(ends: readonly RevisionPair[], through: number): Generator<void, readonly number[]> {
+    return keptBytes(this.#state.store, ends, through);
   }
 
   isWanted(key: Uint8Array, value: Uint8Array): boolean {

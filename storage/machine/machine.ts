@@ -177,6 +177,8 @@ export interface Machine {
    * that no deleted key reappears.
    */
   isWanted(key: Uint8Array, value: Uint8Array): boolean;
+  /** Estimates the size of the wanted rows by ranges of revisions (`storage/mvcc/kept-bytes.ts`). */
+  keptBytes(ends: readonly RevisionPair[], through: number): Generator<void, readonly number[]>;
 
   lease(id: bigint): { readonly grantedTtlSeconds: number; readonly keys: readonly string[] } | undefined;
   /** Unlike `lease`, it takes constant time. */

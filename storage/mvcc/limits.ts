@@ -35,6 +35,8 @@ export const MVCC_LIMITS = {
   deletedKeyBytes: 1300,
   /** An index with more keys is not repacked, because the pause could cost a leader its term. */
   maxRepackKeys: 2_000_000,
+  /** The keys that `keptBytes` counts in one step. */
+  keptBytesKeys: 10_000,
 } as const;
 
 assert(MVCC_LIMITS.ownSlabBytes <= MVCC_LIMITS.maxSlabBytes, 'ownSlabBytes must not exceed maxSlabBytes');

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
-import type { Backend, BackendStore } from '../backend/backend.ts';
-import { packedStore } from '../backend/packed.ts';
+import type { BackendStore } from '../backend/backend.ts';
+import { type PackedBackend, packedStore } from '../backend/packed.ts';
 import { type ConversionOptions, convertBackend } from './conversion.ts';
 import { IncomingBackend } from './incoming-backend.ts';
 import { backendPath, pointerPath, readPointer, writePointer } from './pointer.ts';
@@ -20,23 +20,19 @@ export interface BackendDirectoryOptions extends ConversionOptions {
 export class BackendDirectory {
   readonly #disk: Disk;
   readonly #dir: string;
-  readonly #store: BackendStore;
+  readonly #store: BackendStore<PackedBackend>;
   #number: number;
-  #backend: Backend;
-  /** The copy of the current backend that is being filled. */
-  #copy: Backend | undefined;
-  /** The most recently replaced backend, until it is removed. */
-  #former: { readonly backend: Backend; readonly number: number } | undefined;
-  /** Settles when the former backend is removed. Undefined until its retirement starts. */
-  #retired: Promise<void> | undefined;
+  #backend: PackedBackend;
+  /** Resolves when the most recently replaced backend is removed. */
+  #removed: Promise<void> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   private constructor(
     disk: Disk,
     dir: string,
-    store: BackendStore,
-    current: { readonly number: number; readonly backend: Backend },
+    store: BackendStore<PackedBackend>,
+    current: { readonly number: number; readonly backend: PackedBackend },
   ) {
     this.#disk = disk;
     this.#dir = dir;
@@ -109,7 +105,7 @@ export class BackendDirectory {
   }
 
   /** The current backend. */
-  get backend(): Backend {
+  get backend(): PackedBackend {
     return this.#backend;
   }
 
@@ -128,137 +124,42 @@ export class BackendDirectory {
    * afterwards; it must not be written during the call.
    * Errors: DiskError, after which the member must stop. The next start determines which state is current.
    */
-  install(incoming: IncomingBackend): Promise<Backend> {
+  install(incoming: IncomingBackend): Promise<PackedBackend> {
     return this.#serially(async () => {
       if (this.#isClosed) throw new DiskError('CLOSED', this.#dir, 'the backend is closed');
-      await this.#abandon(this.#copy);
-      await this.#endFormer();
+      await this.#removed;
       const number = this.#number + 1;
       const path = backendPath(this.#dir, number);
       await incoming.moveTo(path);
       const next = await this.#store.open(path);
-      next.packKeys?.load(incoming.packKeys?.save() ?? EMPTY_BYTES);
+      next.packKeys.load(incoming.packKeys?.save() ?? EMPTY_BYTES);
       await this.#point(number, next);
       const former = this.#backend;
       this.#backend = next;
       this.#number = number;
       await former.close();
-      this.#former = { backend: former, number: number - 1 };
-      this.retireFormer();
+      // The next start removes any leftovers.
+      this.#removed = this.#store.remove(backendPath(this.#dir, number - 1)).catch(() => undefined);
       return next;
     });
-  }
-
-  /**
-   * Opens an empty backend for a copy of the current one. Returns undefined while the former backend still exists,
-   * which a long read can prolong.
-   */
-  beginCopy(): Promise<Backend | undefined> {
-    return this.#serially(async () => {
-      if (this.#former !== undefined || this.#isClosed) return undefined;
-      const path = backendPath(this.#dir, this.#number + 1);
-      await this.#store.remove(path);
-      this.#copy = await this.#store.open(path);
-      return this.#copy;
-    });
-  }
-
-  /**
-   * Durably makes the copy current. It must be complete, and the current backend must receive no more writes; it stays
-   * open until `retireFormer`. Returns false, leaving the current backend in place, if the copy was abandoned or
-   * `CURRENT` could not be updated.
-   * Errors: DiskError, after which the member must stop, as with `install`.
-   */
-  adoptCopy(copy: Backend): Promise<boolean> {
-    return this.#serially(async () => {
-      if (this.#copy !== copy || !(await this.#isDurable(copy))) return false;
-      this.#copy = undefined; // it may become current now, so it must not be removed
-      const former = { backend: this.#backend, number: this.#number };
-      const number = former.number + 1;
-      try {
-        await writePointer(this.#disk, this.#dir, number);
-      } catch (error) {
-        const found = await readPointer(this.#disk, this.#dir).catch(() => undefined);
-        if (found?.number !== former.number)
-          throw new DiskError('IO', this.#dir, `cannot determine the current backend: ${error}`);
-        this.#copy = copy;
-        return false;
-      }
-      this.#former = former;
-      this.#number = number;
-      this.#backend = copy;
-      return true;
-    });
-  }
-
-  /** Closes and removes the replaced backend once its last view is closed. */
-  retireFormer(): void {
-    const former = this.#former;
-    if (former === undefined || this.#retired !== undefined) return;
-    this.#retired = this.#retire(former).then(() => {
-      this.#former = undefined;
-      this.#retired = undefined;
-    });
-  }
-
-  /** Removes the copy unless it has become current. */
-  abandonCopy(copy: Backend): Promise<void> {
-    return this.#serially(() => this.#abandon(copy));
   }
 
   /** Closes the backend after any running installation, so that the backend that it opens is closed too. */
   close(): Promise<void> {
     return this.#serially(async () => {
       this.#isClosed = true;
-      await this.#endFormer();
+      await this.#removed;
       await this.#backend.close();
     });
   }
 
-  async #isDurable(copy: Backend): Promise<boolean> {
-    try {
-      await copy.sync();
-      await this.#disk.syncDirectory(this.#dir);
-      return true;
-    } catch (error) {
-      if (error instanceof DiskError) return false;
-      throw error;
-    }
-  }
-
-  /** Removes the copy. Errors are ignored, because a copy that failed to write may also fail to close. */
-  async #abandon(copy: Backend | undefined): Promise<void> {
-    if (copy === undefined || this.#copy !== copy) return;
-    this.#copy = undefined;
-    await copy.close().catch(() => undefined);
-    // Otherwise beginCopy removes it.
-    await this.#store.remove(backendPath(this.#dir, this.#number + 1)).catch(() => undefined);
-  }
-
-  /** Serializes operations, because a snapshot and a copy use the same next number. */
   #serially<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch(() => undefined);
     return done;
   }
 
-  /** Removes a former backend. Errors are ignored: the next start removes any leftovers. */
-  async #retire({ backend, number }: { readonly backend: Backend; readonly number: number }): Promise<void> {
-    try {
-      await backend.unread();
-      await backend.close();
-      await this.#store.remove(backendPath(this.#dir, number));
-    } catch {}
-  }
-
-  /** Removes the former backend now, closing its views. */
-  async #endFormer(): Promise<void> {
-    await this.#former?.backend.close();
-    this.retireFormer();
-    await this.#retired;
-  }
-
-  async #point(number: number, next: Backend): Promise<void> {
+  async #point(number: number, next: PackedBackend): Promise<void> {
     try {
       await writePointer(this.#disk, this.#dir, number);
     } catch (error) {

@@ -102,7 +102,6 @@ test('a start loads the checkpoint and the later rows, and fills its cache', TIM
 for (const [how, limits] of [
   ['deleted in place', {}],
   ['deleted in place from a small store', { checkpointKeys: 45 }],
-  ['left out of a copy', { copyFromBytes: 0 }],
 ] as const)
   test(`a key stays deleted when its tombstone after the checkpoint is ${how}`, TIMEOUT, async () => {
     const one = await One.running(limits);

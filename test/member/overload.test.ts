@@ -167,10 +167,9 @@ class HeldBackends implements BackendStore {
       view: () => inner.view(),
       sync: () => inner.sync(),
       size: () => inner.size(),
-      storedBytes: (space, range) => inner.storedBytes(space, range),
-      reclaim: (space, range) => inner.reclaim(space, range),
+      reclaim: (range) => inner.reclaim(range),
       seal: () => inner.seal(),
-      extents: (space) => inner.extents(space),
+      extents: () => inner.extents(),
       unread: () => inner.unread(),
       close: () => inner.close(),
     };

@@ -3,20 +3,18 @@ import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
-import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { startMember } from '../../member/member.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import type { BackendRange, BackendStore } from '../../storage/backend/backend.ts';
+import type { BackendStore } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
-import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { until } from '../kit/wait.ts';
 import { destroyClusters, RealCluster, realIo } from './kit.ts';
 
 after(destroyClusters);
 
 const MIB = 1024 * 1024;
+const TIMEOUT = { timeout: 60_000 };
 const ALL_ROWS = { limit: 1e6, maxBytes: 1e9 };
 
 test('deleted and compacted data is removed from disk automatically, and live data is kept', {
@@ -48,57 +46,32 @@ test('deleted and compacted data is removed from disk automatically, and live da
   }
 });
 
-test('large values are not divided: each piece would rewrite them all', { timeout: 60_000 }, async () => {
-  const pieces: BackendRange[] = [];
-  const cluster = await RealCluster.create(1, { limits: { copyFromBytes: Number.POSITIVE_INFINITY } });
-  cluster.backends.set('m1', noting(pieces));
-  try {
-    await cluster.start();
-    await cluster.leader();
-    const client = cluster.client('m1');
-    const value = randomBytes(MIB);
-    const count = Math.ceil((2 * MEMBER_LIMITS.reclaimPieceBytes) / MIB) + 1;
-    for (let i = 0; i < count; i++) await client.put({ ...EMPTY_PUT_REQUEST, key: `k${i}`, value });
-    const { header } = await client.deleteRange({ key: 'k', rangeEnd: 'l', prevKv: false });
-    const revision = header?.revision ?? 0;
-    await client.compact({ revision, physical: false });
-    await until(async () => ((await client.status()).dbSize ?? 0) < MIB);
-    const whole = { from: encodeRevisionKey(0, 0, false), to: encodeRevisionKey(revision + 1, 0, false) };
-    assert.deepEqual(new Set(pieces.map((range) => JSON.stringify(range))), new Set([JSON.stringify(whole)]));
-  } finally {
-    await cluster.destroy();
-  }
-});
-
-test('a compaction that frees little rewrites nothing', { timeout: 30_000 }, async () => {
+test('a compaction rewrites only the files in which much is dead, also after a restart', TIMEOUT, async () => {
   const cluster = await RealCluster.create(1);
+  const backendDir = join(cluster.config('m1').dataDir, 'backend');
   try {
     await cluster.start();
     await cluster.leader();
-    const client = cluster.client('m1');
-    for (let i = 0; i < 10; i++) await client.put({ ...EMPTY_PUT_REQUEST, key: 'k', value: randomBytes(1000) });
-    await client.compact({ revision: 10, physical: true });
-    await client.put({ ...EMPTY_PUT_REQUEST, key: 'k', value: randomBytes(1000) });
-    await client.compact({ revision: 11, physical: true });
-    // A physical compaction returns only after the work of the earlier ones.
-    await client.compact({ revision: 12, physical: true });
-    const events = (cluster.events.get('m1') ?? []).map(({ type }) => type);
-    assert.ok(events.includes('storeCompacted') && !events.includes('spaceReclaimed'));
+    const value = randomBytes(500_000);
+    const put = (key: string) => cluster.client('m1').put({ ...EMPTY_PUT_REQUEST, key, value });
+    for (let i = 0; i < 80; i++) await put(`cold/${i}`);
+    for (let i = 0; i < 50; i++) await put('hot');
+    await cluster.member('m1').stop();
+    await cluster.start('m1');
+    await cluster.leader();
+    const before = await readdir(backendDir, { recursive: true });
+    const { header } = await put('cold/7');
+    await cluster.client('m1').compact({ revision: header?.revision ?? 0, physical: false });
+    await until(async () => (await bytesIn(backendDir)) < 82 * 500_000 + 4 * MIB);
+    await until(() => (cluster.events.get('m1') ?? []).some(({ type }) => type === 'storeSwept'));
+    assert.ok((await bytesIn(backendDir, before)) < 10 * MIB);
   } finally {
     await cluster.destroy();
   }
 });
 
-for (const [how, copyFromBytes] of [
-  ['by deleting', Number.POSITIVE_INFINITY],
-  ['by copying', 0],
-] as const)
-  test(`a physical compaction removes all dead rows and keeps the others, ${how}`, { timeout: 30_000 }, () =>
-    compactPhysically(copyFromBytes),
-  );
-
-async function compactPhysically(copyFromBytes: number): Promise<void> {
-  const cluster = await RealCluster.create(1, { limits: { sweepRows: 7, copyFromBytes } });
+test('a physical compaction removes all dead rows and keeps the others', TIMEOUT, async () => {
+  const cluster = await RealCluster.create(1);
   try {
     await cluster.start();
     await cluster.leader();
@@ -124,9 +97,6 @@ async function compactPhysically(copyFromBytes: number): Promise<void> {
     assert.equal(after, 50 - 1 + 1, 'one for each key that is there, and one for k9 at the compact revision');
     const { kvs } = await client.range({ ...EMPTY_RANGE_REQUEST, key: 'k9', revision });
     assert.ok((kvs[0]?.length ?? 0) > 500);
-    const backendDir = join(cluster.config('m1').dataDir, 'backend');
-    await until(async () => (await readdir(backendDir)).length === 2); // CURRENT, and one database
-    assert.deepEqual((await readdir(backendDir)).sort()[0], copyFromBytes === 0 ? '2' : '1');
     await cluster.kill('m1');
     await cluster.start('m1');
     await cluster.leader();
@@ -136,10 +106,10 @@ async function compactPhysically(copyFromBytes: number): Promise<void> {
   } finally {
     await cluster.destroy();
   }
-}
+});
 
-test('a reader of a former backend blocks neither the next compaction nor a stop', { timeout: 30_000 }, async () => {
-  const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0 } });
+test('a reader blocks neither the next compaction nor a stop', { timeout: 30_000 }, async () => {
+  const cluster = await RealCluster.create(1);
   try {
     await cluster.start();
     await cluster.leader();
@@ -157,23 +127,6 @@ test('a reader of a former backend blocks neither the next compaction nor a stop
   }
 });
 
-test('without space for a copy, dead rows are deleted in place', { timeout: 30_000 }, async () => {
-  const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0, minFreeDiskBytes: MIB } });
-  const freeDiskBytes = async (): Promise<number> => 2 * MIB; // enough to write, and no more than twice the least
-  const config = cluster.config('m1');
-  try {
-    cluster.members.set('m1', await startMember(config, { ...realIo(), freeDiskBytes }));
-    await cluster.leader();
-    const client = cluster.client('m1');
-    await putTimes(client, 9);
-    await client.compact({ revision: 10, physical: true });
-    assert.equal(await rowsIn(cluster), 1);
-    assert.deepEqual((await readdir(join(config.dataDir, 'backend'))).sort(), ['1', 'CURRENT']);
-  } finally {
-    await cluster.destroy();
-  }
-});
-
 test('beside a writer, a nearly full disk is freed in steps that each fit', { timeout: 120_000 }, async () => {
   const cluster = await RealCluster.create(1, { limits: { minFreeDiskBytes: MIB } });
   const config = cluster.config('m1');
@@ -181,7 +134,7 @@ test('beside a writer, a nearly full disk is freed in steps that each fit', { ti
   const spareBytes = 30 * MIB;
   /** The size of the files that each reclaim has written. */
   const written: number[] = [];
-  const store = noting([], async (reclaim) => {
+  const store = watched(async (reclaim) => {
     const before = await readdir(backendDir, { recursive: true });
     await reclaim();
     written.push(await bytesIn(backendDir, before));
@@ -208,65 +161,20 @@ test('beside a writer, a nearly full disk is freed in steps that each fit', { ti
   }
 });
 
-for (const failing of ['open', 'write', 'sync'] as const)
-  test(`a copy whose ${failing} fails changes nothing`, { timeout: 30_000 }, async () => {
-    const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0 } });
-    cluster.backends.set('m1', withoutRoom(failing));
-    try {
-      await cluster.start();
-      await cluster.leader();
-      const client = cluster.client('m1');
-      await putTimes(client, 9);
-      await client.compact({ revision: 10, physical: true });
-      assert.equal(await rowsIn(cluster), 1, 'deleted where they were');
-      await putTimes(client, 3);
-      assert.equal(await rowsIn(cluster), 4);
-      await cluster.kill('m1');
-      await cluster.start('m1');
-      assert.equal(await rowsIn(cluster), 4);
-    } finally {
-      await cluster.destroy();
-    }
-  });
-
 /** Each but the last becomes history. */
 async function putTimes(client: ReturnType<RealCluster['client']>, times: number): Promise<void> {
   for (let i = 0; i < times; i++) await client.put({ ...EMPTY_PUT_REQUEST, key: 'k', value: randomBytes(100) });
 }
 
-/** RocksDB; of every database but the first, one kind of call fails as on a full disk. */
-function withoutRoom(failing: 'open' | 'write' | 'sync'): BackendStore {
-  const store = rocksStore(nodeDisk);
-  return {
-    ...store,
-    open: async (path, order) => {
-      const fails = async (): Promise<never> => {
-        throw new DiskError('NO_SPACE', path, 'no space left on device');
-      };
-      if (!path.endsWith('/1') && failing === 'open') return fails();
-      const backend = await store.open(path, order);
-      const write = backend.write.bind(backend);
-      if (!path.endsWith('/1') && failing === 'write') backend.write = fails;
-      if (!path.endsWith('/1') && failing === 'sync')
-        backend.write = (ops, options) => (options?.sync ? fails() : write(ops, options));
-      if (!path.endsWith('/1') && failing === 'sync') backend.sync = fails;
-      return backend;
-    },
-  };
-}
-
-/** RocksDB, with the ranges that are released as a whole recorded in `pieces`. */
-function noting(pieces: BackendRange[], around = (run: () => Promise<void>) => run()): BackendStore {
+/** RocksDB, whose reclaims run inside `around`. */
+function watched(around: (run: () => Promise<void>) => Promise<void>): BackendStore {
   const store = rocksStore(nodeDisk);
   return {
     ...store,
     open: async (path, order) => {
       const backend = await store.open(path, order);
       const reclaim = backend.reclaim.bind(backend);
-      backend.reclaim = async (space, range) => {
-        pieces.push(range);
-        await around(() => reclaim(space, range));
-      };
+      backend.reclaim = (range) => around(() => reclaim(range));
       return backend;
     },
   };

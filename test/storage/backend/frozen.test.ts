@@ -106,8 +106,10 @@ test('the exit of the thread fails its readers, and the next view gets a new one
 test('damage that the thread finds is reported', async (t) => {
   const { backend, path, damage } = await filled(t);
   await backend.sync();
-  const blob = join(path, (await readdir(path)).find((name) => name.endsWith('.blob')) ?? '');
-  await writeFile(blob, (await readFile(blob)).fill(0xff, 100_000, 100_010));
+  for (const name of (await readdir(path)).filter((each) => each.endsWith('.sst'))) {
+    const table = await readFile(join(path, name));
+    if (table.length > 100_010) await writeFile(join(path, name), table.fill(0xff, 100_000, 100_010));
+  }
   await assert.rejects(countOf(await freeze(backend)), { code: 'CORRUPT' });
   assert.equal(damage[0]?.code, 'CORRUPT');
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import { compareBytes, hexOf } from '../../../base/bytes.ts';
+import { compareBytes, hexOf, keyBehind } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import type { BackendOp } from '../../../storage/backend/backend.ts';
@@ -33,7 +33,8 @@ test('the keys of packs behave like a sorted set, also after they are saved and 
     for (let i = 0; i < 1500; i++) {
       const key = round < 8 ? random() : (model.values().next().value ?? random());
       const adds = round < 8 && prng.chance(0.8);
-      keys[adds ? 'add' : 'delete'](key);
+      if (adds) keys.add({ key, rows: [{ key, value: new Uint8Array(5) }] });
+      else keys.delete(key);
       if (adds) model.set(hexOf(key), key);
       else model.delete(hexOf(key));
     }
@@ -42,7 +43,17 @@ test('the keys of packs behave like a sorted set, also after they are saved and 
     for (const key of Array.from({ length: 50 }, random)) {
       const [actual, expected] = [keys.ceiling(key), sorted.find((each) => compareBytes(each, key) >= 0)];
       assert.equal(actual && hexOf(actual), expected && hexOf(expected));
+      const rest = sorted.filter((each) => compareBytes(each, key) > 0);
+      const tombstones = rest.filter((each) => each.length === 17).length;
+      assert.deepEqual(keys.sizeOf(keyBehind(key), keyOf(2 ** 52)), {
+        valueBytes: 5 * (rest.length - tombstones),
+        tombstoneBytes: 22 * tombstones,
+      });
     }
+    assert.equal(
+      keys.totalBytes,
+      sorted.reduce((sum, key) => sum + (key.length === 17 ? 22 : 5), 0),
+    );
   }
 });
 
@@ -54,7 +65,7 @@ test('rows are found without a seek if their packs are known, and with one if th
     assert.ifError,
   ).open('/db');
   await backend.write(mains(1, 40).map(rowOf));
-  const stale = backend.packKeys?.save() ?? assert.fail();
+  const stale = backend.packKeys.save();
   await backend.write([2, 4, 9].map((main) => ({ op: 'delete', space: 'revision', key: keyOf(main) })));
   const seeks = t.mock.method(inner, 'view').mock;
   const wanted = [30, 1, 3, 10, 39, 3];
@@ -68,7 +79,7 @@ test('rows are found without a seek if their packs are known, and with one if th
   };
   assert.equal(await seeksOfRead(), 0);
   for (const hints of [stale, new Uint8Array(0)]) {
-    backend.packKeys?.load(hints);
+    backend.packKeys.load(hints);
     assert.deepEqual([await seeksOfRead(), await seeksOfRead()], [1, 0]);
   }
   assert.deepEqual(await backend.getMany('revision', [keyOf(4), keyOf(77)]), [undefined, undefined]);
@@ -98,10 +109,13 @@ test("RocksDB's extents are its groups of overlapping table files", async (t) =>
   const dir = await mkdtemp(`${tmpdir()}/keelson-extents-`);
   const backend = await openRocksBackend(nodeDisk, `${dir}/1`);
   t.after(() => backend.close().then(() => rm(dir, { recursive: true })));
-  const ends = (): readonly string[] => backend.extents('revision').map(hexOf);
+  const ends = (): readonly string[] => backend.extents().map(({ last }) => hexOf(last));
   assert.deepEqual(ends(), []);
   for (const rows of [mains(1, 10), mains(10, 20)]) await backend.write(rows.map(rowOf), { sync: true });
   assert.deepEqual(ends(), [9, 19].map(keyOf).map(hexOf));
   await backend.write([5, 12].map(rowOf), { sync: true });
   assert.deepEqual(ends(), [hexOf(keyOf(19))]);
+  assert.equal(backend.extents()[0]?.hasGarbage, true);
+  await backend.reclaim({});
+  assert.equal(backend.extents()[0]?.hasGarbage, false);
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -112,14 +113,19 @@ test('data that was written once is not rewritten by later writes', async () => 
   const path = join(directory, 'db');
   const backend = await store.open(path);
   const files = new Set<string>();
+  const largeFiles = async (): Promise<readonly string[]> => {
+    const names = await readdir(path);
+    const sizes = await Promise.all(names.map((name) => stat(join(path, name)).catch(() => undefined)));
+    return names.filter((name, i) => name.endsWith('.sst') && (sizes[i]?.size ?? 0) > 30_000);
+  };
   for (let i = 0; i < 400; i++) {
     // As members write: a pack of revisions, and the applied index.
-    const pack = Buffer.alloc(30_000, i);
+    const pack = randomBytes(30_000);
     await backend.write([
       { op: 'put', space: 'revision', key: key(String(i).padStart(4, '0')), value: pack },
       { op: 'put', space: 'meta', key: key('applied'), value: key(String(i)) },
     ]);
-    if (i % 20 === 0) for (const name of await readdir(path)) if (name.endsWith('.blob')) files.add(name);
+    if (i % 20 === 0) for (const name of await largeFiles()) files.add(name);
   }
   await backend.close();
   const left = new Set(await readdir(path));
@@ -234,16 +240,14 @@ test('a database whose damage a compaction has also hit can be replaced in the s
   await rm(directory, { recursive: true });
 });
 
-test('a missing blob file is reported as damage', async () => {
+test('a missing table file is reported as damage', async () => {
   const directory = await temporaryDirectory();
   const path = join(directory, 'db');
   const backend = await openRocksBackend(nodeDisk, path);
   await backend.write([{ op: 'put', space: 'revision', key: key('a'), value: Buffer.alloc(100_000) }]);
   await backend.close();
-  for (const name of await readdir(path)) if (name.endsWith('.blob')) await rm(join(path, name));
-  const damaged = await openRocksBackend(nodeDisk, path);
-  await assert.rejects(damaged.get('revision', key('a')), { code: 'CORRUPT' });
-  await damaged.close();
+  for (const name of await readdir(path)) if (name.endsWith('.sst')) await rm(join(path, name));
+  await assert.rejects(openRocksBackend(nodeDisk, path), { code: 'CORRUPT' });
   await rm(directory, { recursive: true });
 });
 
@@ -275,7 +279,6 @@ test('a corrupt byte anywhere in a table file is reported as damage by the call 
     let opened: Awaited<ReturnType<typeof store.open>> | undefined;
     try {
       opened = await store.open(at);
-      await opened.storedBytes('revision', {});
       const view = opened.view();
       const rows = await view.scan('revision', { limit: 1000, maxBytes: 1e6 });
       await view.close();

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Index, MemberId, Term } from '../../../base/brand.ts';
-import { utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import { SimDisk } from '../../../chaos/sim/disk.ts';
 import type { Disk } from '../../../io/interfaces.ts';
@@ -283,55 +282,6 @@ test('a process killed at any step of an installation, its successor, then the p
   }
 });
 
-test('a crash at any step of activating a copy loses nothing', async () => {
-  const rows = rowsOf(40, 30);
-  const expected = await contentOf(await backendWith(rows));
-  const inForce = new Set<number>();
-  for (let step = 0, isDone = false; !isDone; step++) {
-    const prng = new Prng(step);
-    let left = Number.POSITIVE_INFINITY;
-    const tick = (): void => {
-      if (left-- > 0) return;
-      left = Number.POSITIVE_INFINITY;
-      disk.crash();
-      stores.crash(prng);
-    };
-    const stores = new MemoryBackends({ pause: async () => tick() });
-    const disk = new SimDisk({ prng, pause: async () => tick() });
-    const directory = await BackendDirectory.open(disk.mount(), DATABASE, stores);
-    await directory.backend.write(rows, { sync: true });
-    left = step;
-    isDone = await copyOf(directory, rows).then(
-      (isAdopted) => isAdopted,
-      () => false,
-    );
-    left = Number.POSITIVE_INFINITY;
-    disk.crash();
-    stores.crash(prng);
-    const again = await BackendDirectory.open(disk.mount(), DATABASE, stores);
-    assert.deepEqual(await contentOf(again.backend), expected, `step ${step}`);
-    inForce.add(Number.parseInt(utf8Text(await disk.readFile(`${DATABASE}/CURRENT`)), 10));
-  }
-  assert.deepEqual([...inForce].sort(), [1, 2]);
-});
-
-test('a snapshot that arrives while a copy is made takes its place', async () => {
-  const ops = rowsOf(20, 30);
-  const { directory, received } = await readyToInstall(
-    new SimDisk({ prng: new Prng(1) }),
-    new MemoryBackends(),
-    await sourceOf(ops),
-  );
-  const copy = await directory.beginCopy();
-  assert.ok(copy !== undefined);
-  await copy.write(rowsOf(5, 10));
-  await directory.install(received);
-  await assert.rejects(copy.write(rowsOf(5, 10)), { code: 'CLOSED' });
-  assert.equal(await directory.adoptCopy(copy), false);
-  await directory.abandonCopy(copy);
-  assert.deepEqual(await contentOf(directory.backend), await contentOf(await backendWith(ops)));
-});
-
 test('a directory that is closed during an installation leaves no backend open, and accepts no other snapshot', async () => {
   const [disk, stores] = [new SimDisk({ prng: new Prng(1) }), new MemoryBackends()];
   const source = await sourceOf(rowsOf(20, 30));
@@ -346,13 +296,6 @@ test('a directory that is closed during an installation leaves no backend open, 
   await again.received.abandon();
   await BackendDirectory.open(disk, DATABASE, stores);
 });
-
-async function copyOf(directory: BackendDirectory, rows: readonly BackendOp[]): Promise<boolean> {
-  const copy = await directory.beginCopy();
-  assert.ok(copy !== undefined);
-  await copy.write(rows);
-  return directory.adoptCopy(copy);
-}
 
 async function readyToInstall(disk: Disk, stores: MemoryBackends, source: SnapshotSource) {
   const directory = await BackendDirectory.open(disk, DATABASE, stores);
