@@ -62,7 +62,7 @@ export async function openDatabase(
       readOnly: options.readOnly,
       // Skips conflict checks for transactions without a snapshot. There is only one writer.
       pessimistic: true,
-      compression: 'none',
+      compression: 'lz4',
       adviseRandomOnOpen: false, // lets the system read ahead for scans
       writeBufferSize: options.writeBufferBytes ?? BACKEND_LIMITS.writeBufferBytes,
       maxWriteBufferNumber: BACKEND_LIMITS.writeBuffers,
