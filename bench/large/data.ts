@@ -24,10 +24,12 @@ const STRIDE = 104_395_303;
 /** Keys with values that do not compress. A value follows from its key, so that every read can be checked. */
 export class Data {
   readonly keys: number;
+  readonly #valueBytes: number;
   readonly #noise = randomBytes(NOISE_BYTES);
 
-  constructor(megabytes: number) {
-    this.keys = Math.ceil((megabytes * 1e6) / VALUE_BYTES);
+  constructor(megabytes: number, valueBytes = VALUE_BYTES) {
+    this.keys = Math.ceil((megabytes * 1e6) / valueBytes);
+    this.#valueBytes = valueBytes;
   }
 
   /** Puts every key once, in scattered order. */
@@ -84,8 +86,8 @@ export class Data {
   }
 
   #valueOf(n: number): Buffer {
-    const at = (n * 104_729) % (NOISE_BYTES - VALUE_BYTES);
-    return this.#noise.subarray(at, at + VALUE_BYTES);
+    const at = (n * 104_729) % (NOISE_BYTES - this.#valueBytes);
+    return this.#noise.subarray(at, at + this.#valueBytes);
   }
 }
 

@@ -31,6 +31,9 @@ export interface Size {
   readonly megabytes: number;
   readonly limitMib: number;
   readonly rounds: number;
+  readonly valueBytes: number;
+  /** The checkout of another build of Keelson. */
+  readonly baseline: string | undefined;
   readonly log: (line: string) => void;
 }
 
