@@ -33,6 +33,7 @@ export async function stopComponents(
   const stopped = new StoreError('STOPPED');
   const { opened } = context;
   context.founding.stop();
+  context.checkpointer.interrupt();
   const isDriven = context.driver.stop();
   context.proposals.failAll(stopped);
   context.reads.stop();

@@ -224,12 +224,12 @@ export const MEMBER_LIMITS = {
    */
   checkpointEveryBytes: 256 * 1024 * 1024,
   checkpointRowBytes: 512,
-  /**
-   * It abandons one that would delay entries for longer than `checkpointPauseMs`. Before the next, it waits for
-   * `checkpointRestShare` times the pause, and after a failure at least `checkpointRetryMs`.
-   */
-  checkpointPauseMs: 2000,
-  checkpointRestShare: 30,
+  /** It abandons one if the parts of the index that are overwritten meanwhile exceed this part of the memory for calls. */
+  checkpointUndoShare: 1 / 2,
+  /** The file is synced in steps of this size, so that no sync of the log waits for all of it. */
+  checkpointSyncBytes: 4 * 1024 * 1024,
+  /** Before the next, it waits for `checkpointRestShare` times the duration, and after a failure for `checkpointRetryMs`. */
+  checkpointRestShare: 4,
   checkpointRetryMs: 60_000,
   /** Checkpoint blocks (up to 4 MiB) that are read or written concurrently. */
   checkpointBlocksAtOnce: 3,
@@ -288,8 +288,9 @@ export const MEMORY_LIMITS = {
   verdictMs: 3500,
   /** A watcher that does not fit ends its stream if this many responses are unread, since each takes memory too. */
   maxUnreadRejections: 1000,
-  /** The index is repacked when that frees this part of the budget. */
+  /** The index is repacked when that frees this part of the budget, by `repackKeys` in each tick. */
   repackShare: 1 / 16,
+  repackKeys: 50_000,
   /** A proposal of this size waits while the unapplied log is full. Smaller ones are bounded by their number. */
   largeProposalBytes: 1024,
   /** The part of the headroom for calls that the log for a follower may take. It is twice as much after a snapshot. */

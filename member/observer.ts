@@ -37,8 +37,8 @@ export type MemberEvent =
   | { readonly type: 'snapshotFailed'; readonly reason: string }
   /** A long snapshot has been received up to here. */
   | { readonly type: 'snapshotReceiving'; readonly index: number; readonly doneBytes: number }
-  /** The index was saved for the next start. No entry was applied for `pausedMs`. */
-  | { readonly type: 'checkpointSaved'; readonly revision: number; readonly bytes: number; readonly pausedMs: number }
+  /** The index was saved for the next start. */
+  | { readonly type: 'checkpointSaved'; readonly revision: number; readonly bytes: number; readonly durationMs: number }
   | { readonly type: 'memoryLimitChanged'; readonly limitBytes: number }
   | { readonly type: 'checkpointFailed'; readonly reason: string }
   /** All stored revisions match their checksums. */

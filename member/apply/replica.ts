@@ -50,7 +50,6 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #valueOptions: EntryValuesOptions;
   #machine: Machine;
-  #paused: Promise<void> | undefined;
   #queue: Entry[] = [];
   #busy = false;
   #stopped = false;
@@ -118,25 +117,6 @@ export class Replica {
     this.compact();
   }
 
-  /** Whether the machine's index must not change now. */
-  get isPaused(): boolean {
-    return this.#paused !== undefined;
-  }
-
-  /** Runs `work` while no entry is applied and no compaction proceeds. Reads continue. Calls must not overlap. */
-  async whilePaused<T>(work: () => Promise<T>): Promise<T> {
-    let resume = (): void => undefined;
-    this.#paused = new Promise((resolve) => {
-      resume = resolve;
-    });
-    try {
-      return await work();
-    } finally {
-      this.#paused = undefined;
-      resume();
-    }
-  }
-
   /** Discards superseded revisions from the index in small steps until none remain. */
   compact(): void {
     if (!this.#compacting && !this.#stopped) void this.#compactAll();
@@ -176,7 +156,7 @@ export class Replica {
   async #applyAll(batch: readonly Entry[]): Promise<void> {
     const values = new EntryValues(this.#machine, this.#valueOptions);
     for (let i = 0; i < batch.length && !this.#stopped; ) {
-      const input = this.#paused ?? (this.writer.isFull ? this.writer.waitForCapacity() : values.prepare(batch, i));
+      const input = this.writer.isFull ? this.writer.waitForCapacity() : values.prepare(batch, i);
       if (input instanceof Promise) {
         this.#report();
         await input;
@@ -227,7 +207,6 @@ export class Replica {
     // A compaction's own row is written before any of the deletes that it allows.
     await this.writer.reached(machine.applied);
     for (;;) {
-      while (this.#paused !== undefined) await this.#paused;
       if (this.#stopped || this.#machine !== machine) return isOwed;
       if (!machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys)) return isOwed;
       isOwed = true;

@@ -1,11 +1,11 @@
-import type { Index } from '../../base/brand.ts';
+import type { Index, Revision } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Applied, CheckpointOf } from '../../storage/machine/machine.ts';
+import type { Applied, Checkpoint, CheckpointOf } from '../../storage/machine/machine.ts';
 import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { deadlineOf, pause, withDeadline } from '../clients/deadline.ts';
-import { MEMBER_LIMITS } from '../limits.ts';
+import { MEMBER_LIMITS, MEMORY_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import { freeBytesAt } from '../member-io.ts';
 import type { MemberEvent } from '../observer.ts';
@@ -14,8 +14,9 @@ import { markDamaged } from '../start/marks.ts';
 import type { OpenedMember } from '../start/startup.ts';
 
 /**
- * Saves the index from time to time and at a clean stop, so that a start reads only the later rows. Invariant: none of
- * those rows is deleted from a packed backend, because the start would miss a tombstone among them.
+ * Saves the index from time to time and at a clean stop, so that a start reads only the later rows. Entries are applied
+ * meanwhile. Invariant: none of those rows is deleted from a packed backend, because the start would miss a tombstone
+ * among them.
  */
 export class Checkpointer {
   readonly #member: LocalMember;
@@ -28,7 +29,13 @@ export class Checkpointer {
   #backendNumber: number;
   #restUntilMs = 0;
   #turn: Promise<unknown> = Promise.resolve();
-  #isSaving = false;
+  /** The number of calls that are queued in `#turn` or running. */
+  #turns = 0;
+  /** The index that is being written. */
+  #frozen: Checkpoint | undefined;
+  /** Why that must not be completed. */
+  #abandoned: StoreError | undefined;
+  #isStopping = false;
   #isDamaged = false;
 
   constructor(member: LocalMember, opened: OpenedMember, onEvent: (event: MemberEvent) => void) {
@@ -40,13 +47,23 @@ export class Checkpointer {
     this.#laterBytes = opened.loaded.bytes + opened.loaded.rows * MEMBER_LIMITS.checkpointRowBytes;
   }
 
+  get isSaving(): boolean {
+    return this.#turns > 0;
+  }
+
+  /** The memory that the checkpoint in progress holds. */
+  get memoryBytes(): number {
+    return this.#frozen?.undoBytes() ?? 0;
+  }
+
   applied({ events }: Applied): void {
     for (const { event } of events) this.#laterBytes += (event.kv?.length ?? 0) + MEMBER_LIMITS.checkpointRowBytes;
   }
 
   tick(): void {
     const { machine, limits, io } = this.#member;
-    if (this.#isSaving || this.#isDamaged || io.clock.nowMs() < this.#restUntilMs) return;
+    this.#limitMemory();
+    if (this.isSaving || this.#isDamaged || io.clock.nowMs() < this.#restUntilMs) return;
     if (this.#backendNumber !== this.#opened.backends.number) {
       // A snapshot or a copy has replaced the backend, so a start would read all rows.
       this.#backendNumber = this.#opened.backends.number;
@@ -54,21 +71,38 @@ export class Checkpointer {
       this.#laterBytes = Math.max(this.#laterBytes, liveBytes + keys * MEMBER_LIMITS.checkpointRowBytes);
     }
     if (this.#laterBytes < Math.max(limits.checkpointEveryBytes, indexBytesOf(machine.memory()))) return;
-    this.#isSaving = true;
-    void this.#serially(() => this.#save(MEMBER_LIMITS.checkpointPauseMs)).finally(() => {
-      this.#isSaving = false;
-    });
+    void this.#serially(() => this.#save());
   }
 
-  /** Resolves when rows up to `revision` may be deleted from the backend. Errors: DiskError. */
-  beforeSweep(revision: number): Promise<void> {
-    return this.#serially(async () => {
-      if (this.#saved === undefined || this.#saved.revision >= revision) return;
-      if (this.#isWorthwhile && (await this.#save(MEMBER_LIMITS.checkpointPauseMs))) return;
-      await removeCheckpoint(this.#member.io.disk, this.#member.config.dataDir);
-      this.#saved = undefined;
-      this.#backendNumber = 0; // the next tick counts all rows again
-    });
+  /**
+   * Returns the revision up to which rows may be deleted from the present backend, at most `revision`. It saves the
+   * index only if the rows that the checkpoint protects are as large as that, or if all of them are needed
+   * (`isExact`). Only a stop limits the latter. Errors: DiskError.
+   */
+  async beforeSweep(revision: Revision, { isExact }: { readonly isExact: boolean }): Promise<Revision> {
+    const isDue = (): boolean =>
+      this.#sweepable() < revision && (isExact || this.#laterBytes >= indexBytesOf(this.#member.machine.memory()));
+    if (isDue()) {
+      await this.#serially(async () => {
+        if (!isDue() || (this.#isWorthwhile && (await this.#save())) || this.#isStopping) return;
+        await removeCheckpoint(this.#member.io.disk, this.#member.config.dataDir);
+        this.#saved = undefined;
+        this.#backendNumber = 0; // the next tick counts all rows again
+      });
+    }
+    return Math.min(revision, this.#sweepable()) as Revision;
+  }
+
+  /** Returns the revision of the oldest checkpoint that a start could use. A later one has all compacted revisions. */
+  #sweepable(): number {
+    const saved = this.#saved?.backendNumber === this.#opened.backends.number ? this.#saved : undefined;
+    return (saved ?? this.#frozen)?.revision ?? Number.POSITIVE_INFINITY;
+  }
+
+  #limitMemory(): void {
+    if (this.memoryBytes <= MEMBER_LIMITS.checkpointUndoShare * this.#member.budget.plan.callBytes) return;
+    this.#abandoned = new StoreError('UNKNOWN', 'the keys changed faster than the disk could save their index');
+    this.#frozen?.release();
   }
 
   /** Makes the next start read all rows, so that it finds the damage. If that fails, the next run finds it again. */
@@ -83,6 +117,12 @@ export class Checkpointer {
   rowMissing(reason: string): void {
     const { io, config } = this.#member;
     if (!this.#isDamaged) void this.#serially(() => markDamaged(io.disk, config, reason)).catch(() => undefined);
+  }
+
+  /** Abandons the checkpoint in progress, and begins no other before `stop`. */
+  interrupt(): void {
+    this.#isStopping = true;
+    this.#abandoned = new StoreError('STOPPED');
   }
 
   /** Lets the backend of a stopping member catch up for a checkpoint. `isDriven` resolves when no more entries come. */
@@ -101,7 +141,7 @@ export class Checkpointer {
       const isCurrent =
         this.#saved?.applied === machine.applied && this.#saved.backendNumber === this.#opened.backends.number;
       const isWritten = replica.writer.writtenIndex === machine.applied;
-      if (saves && this.#isWorthwhile && isWritten && !isCurrent) await this.#save(MEMBER_LIMITS.checkpointWriteMs);
+      if (saves && this.#isWorthwhile && isWritten && !isCurrent) await this.#save({ isLast: true });
     });
   }
 
@@ -111,26 +151,30 @@ export class Checkpointer {
   }
 
   #serially<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work);
+    this.#turns++;
+    const done = this.#turn.then(work).finally(() => this.#turns--);
     this.#turn = done.catch(() => undefined);
     return done;
   }
 
   /** Writes a checkpoint, and reports whether it did. A failure is only logged. */
-  async #save(maxPauseMs: number): Promise<boolean> {
+  async #save({ isLast = false } = {}): Promise<boolean> {
     const { io, config, fenced } = this.#member;
-    if (this.#isDamaged || fenced !== undefined) return false;
+    if (this.#isDamaged || fenced !== undefined || (this.#isStopping && !isLast)) return false;
+    this.#abandoned = undefined;
     let file: CheckpointFile | undefined;
     try {
       await this.#assertSpace();
       file = await CheckpointFile.create(io.disk, config.dataDir);
-      return await this.#write(file, maxPauseMs);
+      return await this.#write(file, { isLast });
     } catch (error) {
       this.#restUntilMs = Math.max(this.#restUntilMs, io.clock.nowMs() + MEMBER_LIMITS.checkpointRetryMs);
       if (!(error instanceof StoreError && error.code === 'STOPPED'))
         this.#onEvent({ type: 'checkpointFailed', reason: messageOf(error) });
       return false;
     } finally {
+      this.#frozen?.release();
+      this.#frozen = undefined;
       await file?.close();
     }
   }
@@ -143,24 +187,28 @@ export class Checkpointer {
       throw new StoreError('NO_SPACE', 'the disk has too little free space for it');
   }
 
-  async #write(file: CheckpointFile, maxPauseMs: number): Promise<boolean> {
-    const { io, replica } = this.#member;
+  async #write(file: CheckpointFile, { isLast }: { readonly isLast: boolean }): Promise<boolean> {
+    const { io, replica, budget } = this.#member;
     const { backends, identity } = this.#opened;
+    const startMs = io.clock.nowMs();
+    while (replica.writer.machine.repackStep(MEMORY_LIMITS.repackKeys)) await pause(io.clock, 0);
     const { machine, backend } = replica.writer;
     if (backend !== backends.backend) return false;
     const checkpoint = machine.checkpoint();
+    this.#frozen = checkpoint;
     const backendNumber = backends.number;
     const coveredBytes = this.#laterBytes;
-    const startMs = io.clock.nowMs();
     const written = replica.writer.reached(checkpoint.applied as Index);
     written.catch(() => undefined); // awaited later
-    await replica.whilePaused(async () => {
-      const deadline = deadlineOf(io.clock, undefined, maxPauseMs);
-      const late = (): StoreError => new StoreError('UNKNOWN', `it took more than ${maxPauseMs} ms`);
-      for (const block of checkpoint.blocks) await withDeadline(io.clock, deadline, file.add(block), late);
-    });
-    const pausedMs = io.clock.nowMs() - startMs;
-    this.#restUntilMs = io.clock.nowMs() + pausedMs * MEMBER_LIMITS.checkpointRestShare;
+    const deadline = deadlineOf(io.clock, undefined, MEMBER_LIMITS.checkpointWriteMs);
+    const late = (): StoreError => new StoreError('UNKNOWN', `it took more than ${MEMBER_LIMITS.checkpointWriteMs} ms`);
+    for (const block of checkpoint.blocks) {
+      if (isLast) await withDeadline(io.clock, deadline, file.add(block), late);
+      else await file.add(block).then(() => file.syncSome());
+      budget.passed(block.length);
+      if (this.#abandoned !== undefined) throw this.#abandoned;
+      if (backend !== backends.backend) return false;
+    }
     await written;
     await file.add(backend.packKeys?.save() ?? EMPTY_BYTES);
     // A checkpoint that is ahead of its backend after a crash would be useless.
@@ -169,7 +217,9 @@ export class Checkpointer {
     const { applied, appliedTerm, revision, compactRevision } = checkpoint;
     this.#saved = { applied, appliedTerm, revision, compactRevision, backendNumber };
     this.#laterBytes -= coveredBytes;
-    this.#onEvent({ type: 'checkpointSaved', revision, bytes: file.sizeBytes, pausedMs });
+    const durationMs = io.clock.nowMs() - startMs;
+    this.#restUntilMs = io.clock.nowMs() + durationMs * MEMBER_LIMITS.checkpointRestShare;
+    this.#onEvent({ type: 'checkpointSaved', revision, bytes: file.sizeBytes, durationMs });
     return true;
   }
 }

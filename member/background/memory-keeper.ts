@@ -13,8 +13,8 @@ export interface MemoryKeeperOptions {
   readonly machine: () => Machine;
   /** Returns the memory that the member holds besides its machine. */
   readonly otherBytes: () => number;
-  /** Reports whether the index must not change now. */
-  readonly isPaused: () => boolean;
+  /** Reports whether the index is being saved. */
+  readonly isSaving: () => boolean;
   readonly onEvent: (event: MemberEvent) => void;
 }
 
@@ -38,7 +38,7 @@ export class MemoryKeeper {
     if (nowMs >= this.#nextLimitMs) this.#followLimit(nowMs);
     this.#options.budget.tick(nowMs);
     this.sizeCache();
-    if (!this.#options.isPaused()) this.#repack();
+    if (!this.#options.isSaving()) this.#repack();
     if (nowMs >= this.#nextReportMs) this.#report(nowMs);
   }
 
@@ -60,9 +60,10 @@ export class MemoryKeeper {
 
   #repack(): void {
     const { budget, machine } = this.#options;
+    if (machine().repackStep(MEMORY_LIMITS.repackKeys)) return;
     const plan = machine().planRepack();
     if (plan === undefined || plan.freedBytes < MEMORY_LIMITS.repackShare * budget.plan.budgetBytes) return;
-    if (budget.fits('responses', plan.copiedBytes)) plan.run();
+    if (budget.fits('responses', plan.copiedBytes)) plan.begin();
   }
 
   #report(nowMs: number): void {

@@ -18,6 +18,7 @@ import { hex } from '../peers/hello.ts';
 import { type Peers, resultOf } from '../peers/peers.ts';
 import { walPath } from '../start/wal-place.ts';
 import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
+import type { Checkpointer } from './checkpointer.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
 import { Fitness } from './fitness.ts';
@@ -35,6 +36,7 @@ export interface BackgroundOptions {
   readonly disk: DiskWatch;
   readonly peers: Pick<Peers, 'traffic'>;
   readonly snapshots: Pick<SnapshotReceiver, 'incomingBytes'>;
+  readonly checkpointer: Pick<Checkpointer, 'isSaving' | 'memoryBytes'>;
   readonly events: { report(event: MemberEvent): void; fence(reason: string): void };
 }
 
@@ -75,6 +77,7 @@ export class BackgroundTasks {
     const otherBytes = (): number =>
       context.raft.logBytesAfter(0 as Index) +
       context.snapshots.incomingBytes +
+      context.checkpointer.memoryBytes +
       member.replica.followerBytes +
       (member.replica.writer.backend.packKeys?.memoryBytes ?? 0);
     this.#watch = new ShortageWatch({
@@ -90,7 +93,7 @@ export class BackgroundTasks {
       budget: member.budget,
       config,
       otherBytes,
-      isPaused: () => member.replica.isPaused,
+      isSaving: () => context.checkpointer.isSaving,
       machine: () => member.machine,
       onEvent: (event) => context.events.report(event),
     });

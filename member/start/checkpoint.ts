@@ -49,6 +49,7 @@ export class CheckpointFile {
   readonly #file: DiskFile;
   readonly #table: Contents['blocks'][number][] = [];
   readonly #writes: Promise<void>[] = [];
+  #syncedBytes = 0;
   sizeBytes = 0;
 
   private constructor(disk: Disk, dataDir: string, file: DiskFile) {
@@ -69,6 +70,14 @@ export class CheckpointFile {
     written.catch(() => undefined); // awaited later
     this.sizeBytes += block.length;
     if (this.#writes.push(written) >= MEMBER_LIMITS.checkpointBlocksAtOnce) await this.#writes.shift();
+  }
+
+  /** Syncs the blocks so far, if they are large enough. */
+  async syncSome(): Promise<void> {
+    if (this.sizeBytes - this.#syncedBytes < MEMBER_LIMITS.checkpointSyncBytes) return;
+    this.#syncedBytes = this.sizeBytes;
+    await Promise.all(this.#writes);
+    await this.#file.sync();
   }
 
   /** Durably replaces the previous checkpoint. */

@@ -10,7 +10,7 @@ import { decodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { BackendOp } from '../backend/backend.ts';
-import { checkpointBlocks } from '../mvcc/checkpoint.ts';
+import { freezeIndex } from '../mvcc/checkpoint.ts';
 import { isWanted } from '../mvcc/compaction.ts';
 import { type HashKv, planHash } from '../mvcc/hash.ts';
 import { type HistoryRow, historyOf } from '../mvcc/history.ts';
@@ -244,7 +244,7 @@ export class ReplicatedMachine implements Machine {
   checkpoint(): Checkpoint {
     const { store, applied, appliedTerm } = this.#state;
     const { revision, compactRevision } = store;
-    return { applied, appliedTerm, revision, compactRevision, blocks: checkpointBlocks(store) };
+    return { applied, appliedTerm, revision, compactRevision, ...freezeIndex(store) };
   }
 
   limitCache(limitBytes: number): void {
@@ -279,6 +279,10 @@ export class ReplicatedMachine implements Machine {
 
   planRepack(): Repack | undefined {
     return this.#state.compaction.isDone ? this.#state.store.keys.planRepack() : undefined;
+  }
+
+  repackStep(maxKeys: number): boolean {
+    return this.#state.store.keys.repackStep(maxKeys);
   }
 
   /** Decodes an entry's command, which for a conf entry is in the change's context. Errors: see `newerFormat`. */

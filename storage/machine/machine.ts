@@ -17,6 +17,7 @@ import type {
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { BackendOp, Keyspace } from '../backend/backend.ts';
+import type { FrozenIndex } from '../mvcc/checkpoint.ts';
 import type { HashKv } from '../mvcc/hash.ts';
 import type { HistoryRow } from '../mvcc/history.ts';
 import type { Repack } from '../mvcc/keys.ts';
@@ -199,7 +200,7 @@ export interface Machine {
   /** Returns the NO_SPACE or CORRUPT error that the command would get now under `quotaBytes` (0: unlimited), if any. */
   refusal(body: CommandBody, quotaBytes: number): StoreError | undefined;
 
-  /** Returns a checkpoint of the index. */
+  /** Freezes the index for a checkpoint. No repack may be in progress. */
   checkpoint(): Checkpoint;
 
   /** Sets the memory for values, and evicts what exceeds it. A new machine has no limit. */
@@ -219,6 +220,8 @@ export interface Machine {
   responseBytes(op: RequestOp): number;
   /** Returns a plan to free the spare memory of the index, or undefined while a compaction is still adding to it. */
   planRepack(): Repack | undefined;
+  /** Moves up to `maxKeys` keys of a repack that has begun. Returns false if there is none. */
+  repackStep(maxKeys: number): boolean;
 }
 
 /**
@@ -251,10 +254,8 @@ export interface CheckpointOf {
   readonly compactRevision: number;
 }
 
-/** The index of a state. The blocks must be consumed before the next entry, compaction step or repack. */
-export interface Checkpoint extends CheckpointOf {
-  readonly blocks: Iterable<Uint8Array>;
-}
+/** The index of a state. */
+export interface Checkpoint extends CheckpointOf, FrozenIndex {}
 
 /** Leases and the compact revision must be known before the revisions that refer to them. */
 export const RESTORE_ORDER = [

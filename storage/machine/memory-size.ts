@@ -31,7 +31,7 @@ export function memoryOf(
   const { keys, slabs, changes } = store;
   const { keyBytes, changeBytes } = MVCC_LIMITS;
   const count = keys.live.size + keys.dead.size + unorderedKeys;
-  const indexBytes = count * keyBytes + keys.records.nameBytes;
+  const indexBytes = count * keyBytes + keys.records.names.usedBytes;
   // The sizes of the names are known only in total, so deleted keys count as average ones.
   const deadBytes = Math.round((indexBytes * keys.dead.size) / Math.max(1, count));
   return {

@@ -1,5 +1,7 @@
 import { assert } from '../../base/assert.ts';
-import type { Image, Imaged } from './image.ts';
+import { FrozenChunk } from './frozen-chunk.ts';
+import type { FrozenPiece, Image, Imaged } from './image.ts';
+import { copyWords } from './key-tree-nodes.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 
 /** The handle of an arena block: its chunk number and its first unit in that chunk. */
@@ -24,7 +26,8 @@ export interface ArenaNumbers {
 /**
  * Allocates many small blocks from a few large chunks. The garbage collector neither scans nor moves the chunks, so its
  * cost does not grow with the number of blocks. A block never moves. A freed block is reused for the next allocation of
- * the same size. The contents of a new block are undefined.
+ * the same size. The contents of a new block are undefined. A caller that overwrites defined contents through a view
+ * must call `willChange` first.
  */
 export class Arena implements Imaged<ArenaNumbers> {
   readonly #unitWords: number;
@@ -36,8 +39,12 @@ export class Arena implements Imaged<ArenaNumbers> {
   readonly #free = new Map<number, Block>();
   /** The numbers of released chunks, available for reuse. */
   readonly #gone: number[] = [];
+  /** The chunks of the last `freeze`, by number. */
+  #frozen: (FrozenChunk | undefined)[] = [];
+  /** The numbers of the chunks that are being emptied. */
+  #retired = new Set<number>();
   #units = 0;
-  /** The units of the blocks in the free lists. */
+  /** The units of the blocks in the free lists, and the unused ones of retired chunks. */
   #freeUnits = 0;
   /** The unallocated remainder of the newest shared chunk. */
   #next: Block = NO_BLOCK;
@@ -64,7 +71,14 @@ export class Arena implements Imaged<ArenaNumbers> {
   }
 
   setWord(block: Block, index: number, value: number): void {
+    this.willChange(block, index + 1);
     (this.#words[block >>> UNIT_BITS] as Uint32Array)[(block & UNIT_MASK) * this.#unitWords + index] = value;
+  }
+
+  /** Preserves the first `words` of a block for a frozen image. */
+  willChange(block: Block, words: number): void {
+    const chunk = block >>> UNIT_BITS;
+    if (chunk < this.#frozen.length) this.#frozen[chunk]?.preserve(this.wordAt(block), words);
   }
 
   /** Returns the block's 64-bit float at `index`. */
@@ -103,6 +117,7 @@ export class Arena implements Imaged<ArenaNumbers> {
     const size = sizeFor(units);
     const freed = this.#free.get(size);
     if (freed !== undefined && freed !== NO_BLOCK) {
+      this.willChange(freed, 1);
       this.#free.set(size, this.word(freed, 0));
       this.#freeUnits -= size;
       return freed;
@@ -123,14 +138,51 @@ export class Arena implements Imaged<ArenaNumbers> {
       this.#drop(block >>> UNIT_BITS);
       return;
     }
+    this.#freeUnits += size;
+    if (this.isRetired(block)) return;
+    this.willChange(block, size * this.#unitWords);
     this.setWord(block, 0, this.#free.get(size) ?? NO_BLOCK);
     this.#free.set(size, block);
-    this.#freeUnits += size;
   }
 
-  image(): Image<ArenaNumbers> {
-    const numbers = { next: this.#next, end: this.#end, free: [...this.#free], gone: this.#gone };
-    return { numbers, pieces: this.#bytes };
+  /** Stops allocating from the present chunks, except those of one block. The caller then moves every block out of them. */
+  retire(): void {
+    for (const [number, { length }] of this.#words.entries())
+      if (length > 0 && length <= MAX_CHUNK_UNITS * this.#unitWords) this.#retired.add(number);
+    this.#free.clear();
+    this.#freeUnits += this.#end - this.#next;
+    this.#next = this.#end = NO_BLOCK;
+  }
+
+  isRetired(block: Block): boolean {
+    return this.#retired.size > 0 && block !== NO_BLOCK && this.#retired.has(block >>> UNIT_BITS);
+  }
+
+  /** Moves a block out of a retired chunk, and returns its new handle. */
+  moved(block: Block, units: number): Block {
+    const to = this.take(units);
+    copyWords(this.words(block), this.wordAt(block), this.words(to), this.wordAt(to), units * this.#unitWords);
+    this.give(block, units);
+    return to;
+  }
+
+  /** Releases the retired chunks, in which no block may be left. */
+  dropRetired(): void {
+    for (const number of this.#retired) {
+      const units = (this.#words[number] as Uint32Array).length / this.#unitWords;
+      this.#freeUnits -= number === 0 ? units - 1 : units; // NO_BLOCK counts as used
+      this.#drop(number);
+    }
+    this.#retired = new Set();
+    assert(this.#freeUnits >= 0, 'every block has left the retired chunks');
+  }
+
+  freeze(): Image<ArenaNumbers, FrozenPiece> {
+    assert(this.#retired.size === 0, 'an image has no retired chunks');
+    const numbers = { next: this.#next, end: this.#end, free: [...this.#free], gone: [...this.#gone] };
+    const pieces = this.#words.map((words) => new FrozenChunk(words));
+    this.#frozen = [...pieces];
+    return { numbers, pieces };
   }
 
   restore({ numbers, pieces }: Image<ArenaNumbers>): boolean {
@@ -190,7 +242,9 @@ export class Arena implements Imaged<ArenaNumbers> {
     this.#words[number] = new Uint32Array(0);
     this.#floats[number] = new Float64Array(0);
     this.#bytes[number] = new Uint8Array(0);
-    this.#gone.push(number);
+    if (number < this.#frozen.length) this.#frozen[number] = undefined;
+    // A block that fills the first chunk would have the handle NO_BLOCK.
+    if (number > 0) this.#gone.push(number);
   }
 }
 

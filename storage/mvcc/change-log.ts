@@ -23,7 +23,7 @@ export interface ChangeColumns {
  * old revision. Positions count all changes ever appended; the oldest retained position is `first`.
  */
 export class ChangeLog {
-  readonly #chunks: ChangeColumns[] = [];
+  #chunks: ChangeColumns[] = [];
   /** Position of the first slot of the first chunk. */
   #base = 0;
   #first = 0;
@@ -45,6 +45,16 @@ export class ChangeLog {
   /** Appends changes returned by `columns`. */
   appendAll({ mains, details, keys }: ChangeColumns): void {
     for (let i = 0; i < mains.length; i++) this.#append(mains[i] as number, details[i] as number, keys[i] as number);
+  }
+
+  /** Returns a copy that later appends and drops do not affect. It shares the chunks, and must only be read. */
+  frozen(): ChangeLog {
+    const copy = new ChangeLog();
+    copy.#chunks = [...this.#chunks];
+    copy.#base = this.#base;
+    copy.#first = this.#first;
+    copy.#end = this.#end;
+    return copy;
   }
 
   /** Returns the changes at positions [from, to). */

@@ -12,19 +12,43 @@ import type { Store } from './store.ts';
  */
 export const BLOCK_OF = { numbers: 0, piece: 1, changes: 2, end: 3 } as const;
 
-/**
- * Yields the index as blocks, each a copy. Values are only in the backend. Until the last block is consumed, the store
- * may be read and its cache may change, but it must not be written, compacted or repacked.
- */
-export function* checkpointBlocks({ keys, changes, largestBytes }: Store): Generator<Uint8Array> {
-  const images = keys.parts.map((part) => part.image());
+/** The index as it was at one moment, whatever changes afterwards. A store has one at a time. */
+export interface FrozenIndex {
+  /** The blocks, each a copy, which can be read once. Values are only in the backend. */
+  readonly blocks: Iterable<Uint8Array>;
+  /** Returns the memory that holds the overwritten parts of the blocks that are not read yet. */
+  undoBytes(): number;
+  /** Frees that memory. No further block may be read. */
+  release(): void;
+}
+
+/** Freezes the index, in a time that grows only with the number of its chunks. No repack may be in progress. */
+export function freezeIndex(store: Store): FrozenIndex {
+  const { keys, largestBytes } = store;
+  const images = keys.parts.map((part) => part.freeze());
   const numbers = utf8Bytes(JSON.stringify(images.map((image) => image.numbers)));
-  yield packColumns([Uint32Array.of(BLOCK_OF.numbers), numbers]);
-  for (const [part, { pieces }] of images.entries())
-    for (const piece of pieces) yield packColumns([Uint32Array.of(BLOCK_OF.piece, part), piece]);
-  for (let at = changes.first; at < changes.end; at += LIMITS.maxBlockChanges) {
-    const columns = changes.columns(at, Math.min(changes.end, at + LIMITS.maxBlockChanges));
-    yield packColumns([Uint32Array.of(BLOCK_OF.changes), columns.mains, columns.details, columns.keys]);
+  const changes = store.changes.frozen();
+  const all = images.flatMap(({ pieces }) => pieces);
+  function* blocks(): Generator<Uint8Array> {
+    yield packColumns([Uint32Array.of(BLOCK_OF.numbers), numbers]);
+    for (const [part, { pieces }] of images.entries()) {
+      for (const piece of pieces) {
+        const block = packColumns([Uint32Array.of(BLOCK_OF.piece, part), piece]);
+        piece.release();
+        yield block;
+      }
+    }
+    for (let at = changes.first; at < changes.end; at += LIMITS.maxBlockChanges) {
+      const columns = changes.columns(at, Math.min(changes.end, at + LIMITS.maxBlockChanges));
+      yield packColumns([Uint32Array.of(BLOCK_OF.changes), columns.mains, columns.details, columns.keys]);
+    }
+    yield packColumns([Uint32Array.of(BLOCK_OF.end, largestBytes)]);
   }
-  yield packColumns([Uint32Array.of(BLOCK_OF.end, largestBytes)]);
+  return {
+    blocks: blocks(),
+    undoBytes: () => all.reduce((sum, { undoBytes }) => sum + undoBytes, 0),
+    release: () => {
+      for (const piece of all) piece.release();
+    },
+  };
 }

@@ -1,3 +1,5 @@
+import type { FrozenPiece } from './image.ts';
+
 /**
  * Packed columns share one buffer: the column count and each column's byte length (32 bits each), then the columns,
  * each aligned to eight bytes so that it can be read in place. Numbers are in native byte order, so the format is not
@@ -9,7 +11,7 @@ export type Column = Uint8Array | Uint32Array | Float64Array | BigInt64Array;
 const WORD = Uint32Array.BYTES_PER_ELEMENT;
 const ALIGNMENT = 8;
 
-export function packColumns(columns: readonly Column[]): Uint8Array {
+export function packColumns(columns: readonly (Column | FrozenPiece)[]): Uint8Array {
   let at = aligned((columns.length + 1) * WORD);
   const starts: number[] = [];
   for (const { byteLength } of columns) {
@@ -21,8 +23,10 @@ export function packColumns(columns: readonly Column[]): Uint8Array {
     columns.length,
     ...columns.map(({ byteLength }) => byteLength),
   ]);
-  for (const [i, { buffer, byteOffset, byteLength }] of columns.entries())
-    packed.set(new Uint8Array(buffer, byteOffset, byteLength), starts[i]);
+  for (const [i, column] of columns.entries()) {
+    if ('copyTo' in column) column.copyTo(packed.subarray(starts[i]));
+    else packed.set(new Uint8Array(column.buffer, column.byteOffset, column.byteLength), starts[i]);
+  }
   return packed;
 }
 

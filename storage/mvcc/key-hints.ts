@@ -1,4 +1,5 @@
-import type { Image, Imaged } from './image.ts';
+import { FrozenChunk } from './frozen-chunk.ts';
+import type { FrozenPiece, Image, Imaged } from './image.ts';
 import { type KeyId, type KeyRecords, NO_KEY } from './key-records.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 
@@ -82,9 +83,9 @@ export class KeyHints implements Imaged<null> {
     }
   }
 
-  image(): Image<null> {
-    const { buffer, byteOffset, byteLength } = this.#words;
-    return { numbers: null, pieces: [new Uint8Array(buffer, byteOffset, byteLength)] };
+  /** Returns the image of an empty cache, which lookups fill again. */
+  freeze(): Image<null, FrozenPiece> {
+    return { numbers: null, pieces: [new FrozenChunk(new Uint32Array(LIMITS.minHints * PLACE_WORDS))] };
   }
 
   restore({ pieces }: Image<null>): boolean {

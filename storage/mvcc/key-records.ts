@@ -1,8 +1,7 @@
 import type { Brand } from '../../base/brand.ts';
 import { byteStringAt } from '../../base/bytes.ts';
 import { Arena, type ArenaNumbers, type Block } from './arena.ts';
-import type { Image, Imaged } from './image.ts';
-import { copyWords } from './key-tree-nodes.ts';
+import type { FrozenPiece, Image, Imaged } from './image.ts';
 import { NO_REVISIONS, type RevisionList } from './revision-lists.ts';
 import type { Places } from './slabs.ts';
 
@@ -12,6 +11,7 @@ export const NO_KEY = 0 as KeyId;
 
 /** A record fills one cache line. Its three 64-bit fields come first. */
 const RECORD_BYTES = 64;
+const RECORD_WORDS = RECORD_BYTES / 4;
 const CREATE_REVISION = 0;
 const MOD_REVISION = 1;
 const VERSION = 2;
@@ -45,21 +45,21 @@ export interface RecordNumbers {
  */
 export class KeyRecords implements Places, Imaged<RecordNumbers> {
   readonly #records = new Arena(RECORD_BYTES);
-  #names = new Arena(NAME_UNIT_BYTES);
+  readonly names = new Arena(NAME_UNIT_BYTES);
 
   /** Creates a record with only a name. The key is not live yet. */
   create(name: string, hash = hashOf(name)): KeyId {
     const id = this.#make(name.length, hash);
     const block = this.#records.word(id, NAME);
-    const bytes = this.#names.bytes(block);
-    const start = this.#names.wordAt(block) * 4;
+    const bytes = this.names.bytes(block);
+    const start = this.names.wordAt(block) * 4;
     for (let i = 0; i < name.length; i++) bytes[start + i] = name.charCodeAt(i);
     return id;
   }
 
   /** Frees a record. `older` may still be called with its id, and returns no revisions. */
   drop(id: KeyId): void {
-    this.#names.give(this.#records.word(id, NAME), unitsOf(this.#records.word(id, NAME_LENGTH)));
+    this.names.give(this.#records.word(id, NAME), unitsOf(this.#records.word(id, NAME_LENGTH)));
     this.#records.setWord(id, OLDER, NO_REVISIONS);
     this.#records.give(id, 1);
   }
@@ -69,32 +69,16 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     return this.#records.limit;
   }
 
-  /** The memory of the names in use. */
-  get nameBytes(): number {
-    return this.#names.usedBytes;
-  }
-
-  /** The memory of the freed records, and of the freed names. */
-  get spareRecordBytes(): number {
+  /** The memory of the freed records. */
+  get spareBytes(): number {
     return this.#records.spareBytes;
   }
 
-  get spareNameBytes(): number {
-    return this.#names.spareBytes;
-  }
-
-  /** Moves the names of `ids`, which must be all keys, to a new arena. */
-  repackNames(ids: Iterable<KeyId>): void {
-    const old = this.#names;
-    const names = new Arena(NAME_UNIT_BYTES);
-    for (const id of ids) {
-      const units = unitsOf(this.nameLength(id));
-      const from = this.#records.word(id, NAME);
-      const to = names.take(units);
-      copyWords(old.words(from), old.wordAt(from), names.words(to), names.wordAt(to), (units * NAME_UNIT_BYTES) / 4);
-      this.#records.setWord(id, NAME, to);
-    }
-    this.#names = names;
+  /** Moves a key's name if it is in a retired chunk. */
+  moveName(id: KeyId): void {
+    const name = this.#records.word(id, NAME);
+    if (this.names.isRetired(name))
+      this.#records.setWord(id, NAME, this.names.moved(name, unitsOf(this.nameLength(id))));
   }
 
   nameLength(id: KeyId): number {
@@ -103,8 +87,8 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
 
   name(id: KeyId): string {
     const block = this.#records.word(id, NAME);
-    const start = this.#names.wordAt(block) * 4;
-    return byteStringAt(this.#names.bytes(block), start, start + this.#records.word(id, NAME_LENGTH));
+    const start = this.names.wordAt(block) * 4;
+    return byteStringAt(this.names.bytes(block), start, start + this.#records.word(id, NAME_LENGTH));
   }
 
   hash(id: KeyId): number {
@@ -121,8 +105,8 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     const at = this.#records.wordAt(id);
     const block = words[at + NAME] as Block;
     const length = words[at + NAME_LENGTH] as number;
-    const bytes = this.#names.bytes(block);
-    const start = this.#names.wordAt(block) * 4;
+    const bytes = this.names.bytes(block);
+    const start = this.names.wordAt(block) * 4;
     const shared = Math.min(length, name.length);
     for (let i = 0; i < shared; i++) {
       const difference = name.charCodeAt(i) - (bytes[start + i] as number);
@@ -141,10 +125,10 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
   firstDifference(left: KeyId, right: KeyId, from: number, to: number): number {
     const leftBlock = this.#records.word(left, NAME);
     const rightBlock = this.#records.word(right, NAME);
-    const leftBytes = this.#names.bytes(leftBlock);
-    const rightBytes = this.#names.bytes(rightBlock);
-    const leftStart = this.#names.wordAt(leftBlock) * 4;
-    const rightStart = this.#names.wordAt(rightBlock) * 4;
+    const leftBytes = this.names.bytes(leftBlock);
+    const rightBytes = this.names.bytes(rightBlock);
+    const leftStart = this.names.wordAt(leftBlock) * 4;
+    const rightStart = this.names.wordAt(rightBlock) * 4;
     const end = Math.min(to, this.#records.word(left, NAME_LENGTH), this.#records.word(right, NAME_LENGTH));
     let i = from;
     while (i < end && leftBytes[leftStart + i] === rightBytes[rightStart + i]) i++;
@@ -155,8 +139,8 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
   digits(id: KeyId, from: number, count: number): number {
     const block = this.#records.word(id, NAME);
     const length = this.#records.word(id, NAME_LENGTH);
-    const bytes = this.#names.bytes(block);
-    const start = this.#names.wordAt(block) * 4;
+    const bytes = this.names.bytes(block);
+    const start = this.names.wordAt(block) * 4;
     let digits = 0;
     for (let i = from; i < from + count; i++)
       digits = digits * 257 + (i < length ? (bytes[start + i] as number) + 1 : 0);
@@ -189,6 +173,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
   }
 
   setNewest(id: KeyId, createRevision: number, main: number, sub: number, version: number): void {
+    this.#records.willChange(id, RECORD_WORDS);
     const floats = this.#records.floats(id);
     const words = this.#records.words(id);
     const at = this.#records.wordAt(id);
@@ -238,14 +223,16 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
   place(id: number, slab: number, offset: number, length: number): void {
     const words = this.#records.words(id);
     const at = this.#records.wordAt(id);
+    // A restore ignores where a value was cached.
+    if (slab === 0 || words[at + SLAB] === 0) this.#records.willChange(id, RECORD_WORDS);
     words[at + SLAB] = slab;
     words[at + OFFSET] = offset;
     words[at + LENGTH] = length;
   }
 
-  image(): Image<RecordNumbers> {
-    const records = this.#records.image();
-    const names = this.#names.image();
+  freeze(): Image<RecordNumbers, FrozenPiece> {
+    const records = this.#records.freeze();
+    const names = this.names.freeze();
     const numbers = { records: records.numbers, names: names.numbers, namePieces: names.pieces.length };
     return { numbers, pieces: [...names.pieces, ...records.pieces] };
   }
@@ -253,7 +240,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
   restore({ numbers, pieces }: Image<RecordNumbers>): boolean {
     const { records, names, namePieces } = numbers;
     return (
-      this.#names.restore({ numbers: names, pieces: pieces.slice(0, namePieces) }) &&
+      this.names.restore({ numbers: names, pieces: pieces.slice(0, namePieces) }) &&
       this.#records.restore({ numbers: records, pieces: pieces.slice(namePieces) })
     );
   }
@@ -264,7 +251,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     const at = this.#records.wordAt(id);
     words[at + SLAB] = 0;
     words[at + OLDER] = NO_REVISIONS;
-    words[at + NAME] = this.#names.take(unitsOf(nameLength));
+    words[at + NAME] = this.names.take(unitsOf(nameLength));
     words[at + NAME_LENGTH] = nameLength;
     words[at + HASH] = hash;
     words[at + LEASE_LOW] = 0;

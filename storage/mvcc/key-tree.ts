@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { Arena, type ArenaNumbers, type Block, NO_BLOCK } from './arena.ts';
-import type { Image, Imaged } from './image.ts';
+import type { FrozenPiece, Image, Imaged } from './image.ts';
 import { KeyCursor } from './key-cursor.ts';
 import { type KeyId, type KeyRecords, NO_KEY } from './key-records.ts';
 import {
@@ -137,8 +137,8 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return new KeyCursor(this.#nodes, node, left);
   }
 
-  image(): Image<TreeNumbers> {
-    const { numbers: nodes, pieces } = this.#nodes.image();
+  freeze(): Image<TreeNumbers, FrozenPiece> {
+    const { numbers: nodes, pieces } = this.#nodes.freeze();
     return { numbers: { nodes, root: this.#root, last: this.#last, height: this.#height, size: this.#size }, pieces };
   }
 
@@ -235,6 +235,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
    * Inserts into a subtree. If the node splits, returns its new right sibling and sets `#separator` to the first key.
    */
   #insert(node: Block, level: number, name: string | undefined, id: KeyId): Block {
+    this.#willChange(node, level);
     if (level === 0) return this.#insertIntoLeaf(node, name, id);
     const words = this.#nodes.words(node);
     const at = this.#nodes.wordAt(node);
@@ -307,12 +308,14 @@ export class KeyTree implements Imaged<TreeNumbers> {
   }
 
   #remove(node: Block, level: number, name: string, id: KeyId): void {
+    this.#willChange(node, level);
     const words = this.#nodes.words(node);
     const at = this.#nodes.wordAt(node);
     const count = words[at + COUNT] as number;
     if (level === 0) {
-      const i = this.#lowerBound(words, at, name);
-      assert(i < count && words[at + FIRST + i] === id, 'the deleted key must be in the tree');
+      let i = 0;
+      while (i < count && words[at + FIRST + i] !== id) i++;
+      assert(i < count, 'the deleted key must be in the tree');
       removeWord(words, at + FIRST, count, i);
       words[at + COUNT] = count - 1;
       return;
@@ -342,6 +345,8 @@ export class KeyTree implements Imaged<TreeNumbers> {
     const at = this.#nodes.wordAt(parent);
     const left = words[at + FIRST + i] as Block;
     const right = words[at + FIRST + i + 1] as Block;
+    this.#willChange(left, level - 1);
+    this.#willChange(right, level - 1);
     const isLeaf = level === 1;
     const total = this.#countOf(left) + this.#countOf(right);
     const all = new Uint32Array(3 * total);
@@ -374,6 +379,10 @@ export class KeyTree implements Imaged<TreeNumbers> {
       if (this.#last === right) this.#last = left;
     }
     this.#nodes.give(right, isLeaf ? LEAF_UNITS : INNER_UNITS);
+  }
+
+  #willChange(node: Block, level: number): void {
+    this.#nodes.willChange(node, ((level === 0 ? LEAF_UNITS : INNER_UNITS) * UNIT_BYTES) / 4);
   }
 
   #read(node: Block, column: number, target: Uint32Array, targetAt: number): void {

@@ -2,15 +2,14 @@ import type { Imaged } from './image.ts';
 import { KeyHints } from './key-hints.ts';
 import { hashOf, type KeyId, KeyRecords, NO_KEY } from './key-records.ts';
 import { KeyTree } from './key-tree.ts';
-import { MVCC_LIMITS } from './limits.ts';
 import { RevisionLists } from './revision-lists.ts';
 
-/** A copy of the index into new memory, which changes nothing that a reader sees. */
+/** A move of the index into new memory, which changes nothing that a reader sees. */
 export interface Repack {
   readonly freedBytes: number;
-  /** The additional memory that it needs while it runs. */
+  /** The additional memory that it needs until its last step. */
   readonly copiedBytes: number;
-  run(): void;
+  begin(): void;
 }
 
 /**
@@ -23,6 +22,8 @@ export class Keys {
   readonly live = new KeyTree(this.records);
   readonly dead = new KeyTree(this.records);
   hints = new KeyHints(this.records);
+  /** Where a repack continues. It visits the live keys, and then the dead ones. */
+  #unmoved: { readonly tree: KeyTree; readonly from: string } | undefined;
 
   /** Returns the live or dead key with this name, or NO_KEY. */
   find(name: string): KeyId {
@@ -51,19 +52,21 @@ export class Keys {
 
   /** The structures that a checkpoint stores. Their order must not change. */
   get parts(): readonly Imaged<unknown>[] {
-    return [this.records, this.lists, this.live, this.dead, this.hints] as readonly Imaged<unknown>[];
+    return [this.records, this.lists.arena, this.live, this.dead, this.hints] as readonly Imaged<unknown>[];
   }
 
   /** Moves a key from `live` to `dead`. Its value must already be released. */
   markDeleted(name: string, id: KeyId): void {
     this.live.delete(name, id);
     this.dead.insert(name, id);
+    if (this.#unmoved !== undefined) this.#move(id);
   }
 
   /** Moves a key from `dead` to `live`. */
   recreate(name: string, id: KeyId): void {
     this.dead.delete(name, id);
     this.live.insert(name, id);
+    if (this.#unmoved !== undefined) this.#move(id);
   }
 
   /** Removes a dead key and its history. */
@@ -81,31 +84,46 @@ export class Keys {
 
   /** The memory that forgotten keys and revisions have left for new ones. */
   get spareBytes(): number {
-    return this.records.spareRecordBytes + this.records.spareNameBytes + this.lists.spareBytes;
+    return this.records.spareBytes + this.records.names.spareBytes + this.lists.arena.spareBytes;
   }
 
-  /** Returns a plan to free the spare names and lists, which suit only others of their size; none for too many keys. */
+  /** Returns a plan to free the spare names and lists, which suit only others of their size; none during a repack. */
   planRepack(): Repack | undefined {
-    const { records, lists } = this;
-    if (this.#count > MVCC_LIMITS.maxRepackKeys) return undefined;
+    if (this.#unmoved !== undefined) return undefined;
+    const { names } = this.records;
+    const lists = this.lists.arena;
     return {
-      freedBytes: records.spareNameBytes + lists.spareBytes,
-      copiedBytes: records.nameBytes + lists.usedBytes,
-      run: () => this.#repack(),
+      freedBytes: names.spareBytes + lists.spareBytes,
+      copiedBytes: names.usedBytes + lists.usedBytes,
+      begin: () => {
+        names.retire();
+        lists.retire();
+        this.#unmoved = { tree: this.live, from: '' };
+      },
     };
   }
 
-  #repack(): void {
-    const { records, lists } = this;
-    records.repackNames(this.#ids());
-    const move = lists.repack();
-    for (const id of this.#ids()) records.setOlder(id, move(records.older(id)));
-    this.hints = new KeyHints(records);
+  /** Moves up to `maxKeys` keys of a repack that has begun. Returns false if there is none. */
+  repackStep(maxKeys: number): boolean {
+    if (this.#unmoved === undefined) return false;
+    const { tree, from } = this.#unmoved;
+    const cursor = tree.cursor(from);
+    for (let i = 0; i < maxKeys && cursor.valid; i++, cursor.next()) this.#move(cursor.id);
+    if (cursor.valid) this.#unmoved = { tree, from: this.records.name(cursor.id) };
+    else if (tree === this.live) this.#unmoved = { tree: this.dead, from: '' };
+    else {
+      this.#unmoved = undefined;
+      this.records.names.dropRetired();
+      this.lists.arena.dropRetired();
+      this.hints = new KeyHints(this.records);
+    }
+    return true;
   }
 
-  *#ids(): Generator<KeyId> {
-    for (const tree of [this.live, this.dead])
-      for (const cursor = tree.cursor(''); cursor.valid; cursor.next()) yield cursor.id;
+  #move(id: KeyId): void {
+    const { records, lists } = this;
+    records.moveName(id);
+    records.setOlder(id, lists.repacked(records.older(id)));
   }
 
   get #count(): number {

@@ -33,8 +33,6 @@ export const MVCC_LIMITS = {
   /** The memory of the objects that one request creates for each key that it reads, and that it deletes. */
   readKeyBytes: 128,
   deletedKeyBytes: 1300,
-  /** An index with more keys is not repacked, because the pause could cost a leader its term. */
-  maxRepackKeys: 2_000_000,
   /** The keys that `keptBytes` counts in one step. */
   keptBytesKeys: 10_000,
 } as const;

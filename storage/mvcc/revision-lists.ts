@@ -1,6 +1,4 @@
-import { Arena, type ArenaNumbers, type Block, NO_BLOCK, sizeFor } from './arena.ts';
-import type { Image, Imaged } from './image.ts';
-import { copyWords } from './key-tree-nodes.ts';
+import { Arena, type Block, NO_BLOCK, sizeFor } from './arena.ts';
 
 /** Revisions of one key, ascending. */
 export type RevisionList = Block;
@@ -16,37 +14,20 @@ const LENGTH = 2;
 const HEAD_UNITS = 1;
 
 /** The older revisions of each key. Modifying a list may move it and invalidate the previous handle. */
-export class RevisionLists implements Imaged<ArenaNumbers> {
-  #arena = new Arena(UNIT_BYTES);
+export class RevisionLists {
+  readonly arena = new Arena(UNIT_BYTES);
 
-  get usedBytes(): number {
-    return this.#arena.usedBytes;
-  }
-
-  get spareBytes(): number {
-    return this.#arena.spareBytes;
-  }
-
-  /** Switches to a new arena. Every list must then be passed to the returned function, which returns its new handle. */
-  repack(): (list: RevisionList) => RevisionList {
-    const old = this.#arena;
-    const arena = new Arena(UNIT_BYTES);
-    this.#arena = arena;
-    return (list) => {
-      if (list === NO_REVISIONS) return list;
-      const units = old.word(list, UNITS);
-      const moved = arena.take(units);
-      copyWords(old.words(list), old.wordAt(list), arena.words(moved), arena.wordAt(moved), (units * UNIT_BYTES) / 4);
-      return moved;
-    };
+  /** Moves a list if it is in a retired chunk, and returns its handle. */
+  repacked(list: RevisionList): RevisionList {
+    return this.arena.isRetired(list) ? this.arena.moved(list, this.arena.word(list, UNITS)) : list;
   }
 
   length(list: RevisionList): number {
-    return list === NO_REVISIONS ? 0 : this.#arena.word(list, LENGTH);
+    return list === NO_REVISIONS ? 0 : this.arena.word(list, LENGTH);
   }
 
   main(list: RevisionList, index: number): number {
-    return this.#arena.floats(list)[this.#placeOf(list, index)] as number;
+    return this.arena.floats(list)[this.#placeOf(list, index)] as number;
   }
 
   sub(list: RevisionList, index: number): number {
@@ -73,9 +54,9 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
   appended(list: RevisionList, main: number, sub: number, tombstone: boolean): RevisionList {
     const longer = list === NO_REVISIONS ? this.#make(1) : this.#withSpareCapacity(list);
     const length = this.length(longer);
-    this.#arena.setWord(longer, LENGTH, length + 1);
+    this.arena.setWord(longer, LENGTH, length + 1);
     const place = this.#placeOf(longer, length);
-    const floats = this.#arena.floats(longer);
+    const floats = this.arena.floats(longer);
     floats[place] = main;
     floats[place + 1] = sub * 2 + (tombstone ? 1 : 0);
     return longer;
@@ -84,13 +65,14 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
   /** Removes the first `count` revisions and returns the list's new handle. */
   withoutFirst(list: RevisionList, count: number): RevisionList {
     if (count === 0) return list;
-    const words = this.#arena.words(list);
-    const head = this.#arena.wordAt(list);
+    const words = this.arena.words(list);
+    const head = this.arena.wordAt(list);
     const left = (words[head + LENGTH] as number) - count;
     if (left === 0) {
       this.drop(list);
       return NO_REVISIONS;
     }
+    this.arena.willChange(list, LENGTH + 1);
     words[head + GONE] = (words[head + GONE] as number) + count;
     words[head + LENGTH] = left;
     return left * 4 < (words[head + UNITS] as number) ? this.#moved(list, left) : list;
@@ -99,33 +81,25 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
   /** Frees a list. */
   drop(list: RevisionList): void {
     if (list === NO_REVISIONS) return;
-    this.#arena.give(list, this.#arena.word(list, UNITS));
-  }
-
-  image(): Image<ArenaNumbers> {
-    return this.#arena.image();
-  }
-
-  restore(image: Image<ArenaNumbers>): boolean {
-    return this.#arena.restore(image);
+    this.arena.give(list, this.arena.word(list, UNITS));
   }
 
   #detail(list: RevisionList, index: number): number {
-    return this.#arena.floats(list)[this.#placeOf(list, index) + 1] as number;
+    return this.arena.floats(list)[this.#placeOf(list, index) + 1] as number;
   }
 
   /** Returns the float index of a revision's first number. */
   #placeOf(list: RevisionList, index: number): number {
-    const head = this.#arena.wordAt(list);
-    return head / 2 + 2 * (HEAD_UNITS + (this.#arena.words(list)[head + GONE] as number) + index);
+    const head = this.arena.wordAt(list);
+    return head / 2 + 2 * (HEAD_UNITS + (this.arena.words(list)[head + GONE] as number) + index);
   }
 
   /** Allocates an empty list with capacity for `length` revisions. */
   #make(length: number): RevisionList {
     const units = sizeFor(HEAD_UNITS + length);
-    const list = this.#arena.take(units);
-    const words = this.#arena.words(list);
-    const head = this.#arena.wordAt(list);
+    const list = this.arena.take(units);
+    const words = this.arena.words(list);
+    const head = this.arena.wordAt(list);
     words[head + UNITS] = units;
     words[head + GONE] = 0;
     words[head + LENGTH] = 0;
@@ -133,8 +107,8 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
   }
 
   #withSpareCapacity(list: RevisionList): RevisionList {
-    const words = this.#arena.words(list);
-    const head = this.#arena.wordAt(list);
+    const words = this.arena.words(list);
+    const head = this.arena.wordAt(list);
     const length = words[head + LENGTH] as number;
     const taken = HEAD_UNITS + (words[head + GONE] as number) + length;
     return taken < (words[head + UNITS] as number) ? list : this.#moved(list, 2 * length + 1);
@@ -145,10 +119,8 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     const length = this.length(list);
     const place = this.#placeOf(list, 0);
     const moved = this.#make(capacity);
-    this.#arena.setWord(moved, LENGTH, length);
-    this.#arena
-      .floats(moved)
-      .set(this.#arena.floats(list).subarray(place, place + 2 * length), this.#placeOf(moved, 0));
+    this.arena.setWord(moved, LENGTH, length);
+    this.arena.floats(moved).set(this.arena.floats(list).subarray(place, place + 2 * length), this.#placeOf(moved, 0));
     this.drop(list);
     return moved;
   }

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { utf8Bytes } from '../../base/bytes.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { DiskError } from '../../io/interfaces.ts';
@@ -141,30 +140,32 @@ test('a running member saves checkpoints, and one that fails stops nothing', TIM
   assert.deepEqual([one.tookIt, await one.state()], [true, state]);
 });
 
-test('no entry changes the index while it is being saved', TIMEOUT, async () => {
+test('writes continue while a slow disk saves the index, and a start continues from it', TIMEOUT, async () => {
   const one = await One.running({ checkpointEveryBytes: 10_000 });
   await one.stop();
-  const revisions: number[] = [];
+  let release: (() => void) | undefined;
   one.cluster.disks.set('m1', {
     ...nodeDisk,
     open: async (path, mode) => {
       const file = await nodeDisk.open(path, mode);
       if (!path.endsWith('checkpoint.new')) return file;
       const write = file.write.bind(file);
-      const slowly: typeof write = (offset, parts) => {
-        revisions.push(one.member.machine.revision);
-        return delay(20).then(() => write(offset, parts));
+      const held: typeof write = async (offset, parts) => {
+        if (release === undefined) await new Promise<void>((resolve) => (release = resolve));
+        return write(offset, parts);
       };
-      return Object.assign(file, { write: slowly });
+      return Object.assign(file, { write: held });
     },
   });
   await one.start();
-  while (!one.has('checkpointSaved')) await one.write(5);
-  const saved = one.cluster.events.get('m1')?.find((event) => event.type === 'checkpointSaved');
-  // The keys of the packs and the table of contents follow the pause.
-  const paused = revisions.slice(0, -2);
-  assert.ok(paused.length > 4);
-  assert.deepEqual(new Set(paused), new Set([saved?.revision]));
+  while (release === undefined) await one.write(5);
+  await one.write(100);
+  release();
+  await until(() => one.has('checkpointSaved'));
+  const state = await one.state();
+  await one.cluster.kill('m1');
+  await one.start();
+  assert.deepEqual([one.tookIt, await one.state()], [true, state]);
 });
 
 test('a start whose index exceeds the memory names the limit, and changes nothing', TIMEOUT, async () => {

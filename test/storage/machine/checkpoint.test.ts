@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesOf } from '../../../base/bytes.ts';
 import { crc32c } from '../../../base/crc32c.ts';
+import { Prng } from '../../../base/prng.ts';
+import { EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Checkpoint, Machine } from '../../../storage/machine/machine.ts';
 import { beginRestore } from '../../../storage/machine/restore.ts';
 import { Columns, packColumns } from '../../../storage/mvcc/columns.ts';
@@ -73,6 +75,45 @@ test('a checkpoint during a compaction continues it', () => {
   world.compactFully();
   assert.deepEqual(world.deadRows(world.restored()), [], 'no dead row is left');
   assert.deepEqual(observe(world, made), observe(world, world.restored()));
+});
+
+test('a frozen index is unaffected by later writes, compactions and repacks', () => {
+  const world = new World();
+  const prng = new Prng(1);
+  const key = (): string =>
+    `k${prng
+      .between(0, 5999)
+      .toString()
+      .padEnd(1 + prng.between(0, 2) * 9, '-')}`;
+  const change = (steps: number): void => {
+    for (let i = 0; i < steps; i++) {
+      const from = key();
+      if (i % 400 === 0)
+        world.apply({
+          case: 'deleteRange',
+          deleteRange: { key: from, rangeEnd: `${from.slice(0, 3)}~`, prevKv: false },
+        });
+      else world.apply({ case: 'put', put: { ...EMPTY_PUT_REQUEST, key: from } });
+      if (i % 1500 === 0)
+        world.apply({ case: 'compaction', compaction: { revision: world.machine.revision, physical: false } });
+      if (!world.machine.compactionStep(5)) world.repackSome(10);
+    }
+  };
+  const state = (machine: Machine): unknown => {
+    while (machine.compactionStep(1000));
+    while (machine.repackStep(1000));
+    machine.check();
+    const { keys, history } = machine.memory();
+    const rows = machine.history(machine.compactRevision, machine.revision, 10_000).map(({ kv, ...row }) => row);
+    return [machine.size(), keys, history, rows, machine.range(range('\0', '\0', { countOnly: true }))];
+  };
+  change(6000);
+  const checkpoint = world.lazyCheckpoint();
+  assert.equal(checkpoint.undoBytes(), 0);
+  change(6000);
+  assert.ok(checkpoint.undoBytes() > 0);
+  assert.deepEqual(state(world.restoredFromCheckpoint(checkpoint)), state(world.machine));
+  assert.equal(checkpoint.undoBytes(), 0);
 });
 
 interface BlocksRestore {

@@ -50,9 +50,9 @@ test('the machine answers as the naive model does, whatever it has cached', () =
           else if (one.type === 'read') assert.deepEqual(rangeOf(world, one.request), model.range(one.request));
           else if (one.type === 'limit') world.machine.limitCache(one.bytes);
           else if (one.type === 'restart') world.restart();
-          else if (one.type === 'save') saved = world.checkpoint();
+          else if (one.type === 'save') saved = world.lazyCheckpoint();
           else if (one.type === 'load') world.machine = world.restoredFromCheckpoint(saved);
-          else if (one.type === 'repack') world.machine.planRepack()?.run();
+          else if (one.type === 'repack') world.repackSome();
           else {
             // A checkpoint ends before rows after it are deleted.
             if (world.machine.compactRevision > (saved?.revision ?? 0)) saved = undefined;

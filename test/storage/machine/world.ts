@@ -141,8 +141,26 @@ export class World {
 
   /** Returns a checkpoint whose blocks stay valid. */
   checkpoint(): Checkpoint {
-    const checkpoint = this.machine.checkpoint();
+    const checkpoint = this.lazyCheckpoint();
     return { ...checkpoint, blocks: [...checkpoint.blocks] };
+  }
+
+  /** Like `checkpoint`, but reads the blocks only when they are first needed, after any later changes. */
+  lazyCheckpoint(): Checkpoint {
+    while (this.machine.repackStep(100));
+    const checkpoint = this.machine.checkpoint();
+    let blocks: readonly Uint8Array[] | undefined;
+    const read = (): Iterator<Uint8Array> => {
+      blocks ??= [...checkpoint.blocks];
+      return blocks.values();
+    };
+    return { ...checkpoint, blocks: { [Symbol.iterator]: read } };
+  }
+
+  /** Begins or continues a repack. */
+  repackSome(maxKeys = 2): void {
+    this.machine.planRepack()?.begin();
+    this.machine.repackStep(maxKeys);
   }
 
   /** Returns a machine restored from a checkpoint, the later revisions and the other rows. */

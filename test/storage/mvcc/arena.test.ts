@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
 import { Arena, NO_BLOCK, sizeFor } from '../../../storage/mvcc/arena.ts';
+import { saved } from './saved-image.ts';
 
 const UNIT_BYTES = 8;
 const UNIT_WORDS = UNIT_BYTES / 4;
@@ -81,9 +82,7 @@ test('an arena loaded from an image has the same blocks and the same free space'
   arena.give(small.block, small.units);
   arena.give(large.block, large.units);
   const again = new Arena(UNIT_BYTES);
-  const { numbers, pieces } = arena.image();
-  const kept = JSON.parse(JSON.stringify(numbers)) as typeof numbers;
-  assert.ok(again.restore({ numbers: kept, pieces: pieces.map((piece) => Uint8Array.from(piece)) }));
+  assert.ok(again.restore(saved(arena.freeze())));
   for (const each of held) if (each !== small && each !== large) assertFilled(again, each);
   for (const units of [5, 70_000, 5, 1, 2000]) {
     const block = again.take(units);
@@ -96,7 +95,7 @@ test('an arena loaded from an image has the same blocks and the same free space'
 test('an invalid arena image is rejected', () => {
   const arena = new Arena(UNIT_BYTES);
   arena.take(3);
-  const { numbers, pieces } = arena.image();
+  const { numbers, pieces } = saved(arena.freeze());
   const first = pieces[0] as Uint8Array;
   assert.equal(new Arena(UNIT_BYTES).restore({ numbers, pieces: [] }), false);
   assert.equal(new Arena(UNIT_BYTES).restore({ numbers, pieces: [first.slice(0, -4)] }), false);

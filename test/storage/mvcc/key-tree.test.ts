@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Prng } from '../../../base/prng.ts';
-import type { Image } from '../../../storage/mvcc/image.ts';
 import { type KeyId, KeyRecords, NO_KEY } from '../../../storage/mvcc/key-records.ts';
 import { KeyTree } from '../../../storage/mvcc/key-tree.ts';
+import { saved } from './saved-image.ts';
 
 /**
  * A tree, and the keys that it should have. Keys that were deleted lose their records at once: nothing of them may be
@@ -121,8 +121,8 @@ test('a tree loaded from an image behaves like the original', () => {
     for (let n = 0; n < count; n++) both.add(nameOf((n * 7919) % 20_011));
     for (const [i, name] of [...both.model.keys()].entries()) if (i % 3 === 0) both.delete(name);
     const again = new Both();
-    assert.ok(again.records.restore(copied(both.records.image())));
-    assert.ok(again.tree.restore(copied(both.tree.image())));
+    assert.ok(again.records.restore(saved(both.records.freeze())));
+    assert.ok(again.tree.restore(saved(both.tree.freeze())));
     for (const [name, id] of both.model) again.model.set(name, id);
     again.assertSame(['', nameOf(5), 'z']);
     for (let n = 0; n < count; n++) {
@@ -133,10 +133,6 @@ test('a tree loaded from an image behaves like the original', () => {
     both.assertSame(['', nameOf(5), 'z']);
   }
 });
-
-function copied<N>({ numbers, pieces }: Image<N>): Image<N> {
-  return { numbers: JSON.parse(JSON.stringify(numbers)) as N, pieces: pieces.map((piece) => Uint8Array.from(piece)) };
-}
 
 test('bytes above 127, zeros, and keys that are prefixes of others sort in byte order', () => {
   const both = new Both();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
 import { NO_REVISIONS, type RevisionList, RevisionLists } from '../../../storage/mvcc/revision-lists.ts';
+import { saved } from './saved-image.ts';
 
 interface Revision {
   readonly main: number;
@@ -52,8 +53,7 @@ test('lists of any length loaded from an image equal the originals', () => {
   for (let main = 1; main <= 100_000; main++) list = lists.appended(list, main, main % 5, main % 3 === 0);
   const short = lists.appended(NO_REVISIONS, 7, 0, true);
   const again = new RevisionLists();
-  const { numbers, pieces } = lists.image();
-  assert.ok(again.restore({ numbers, pieces: pieces.map((piece) => Uint8Array.from(piece)) }));
+  assert.ok(again.arena.restore(saved(lists.arena.freeze())));
   assert.equal(again.length(list), 100_000);
   assert.equal(again.lastAt(list, 77_777), 77_776);
   assert.equal(again.isTombstone(short, 0), true);
