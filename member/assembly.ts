@@ -16,6 +16,7 @@ import type { MemberFoundation } from './components.ts';
 import {
   makeCompactor,
   makeDriver,
+  makeFollowerLog,
   makeLeases,
   makePeers,
   makeProposals,
@@ -39,6 +40,7 @@ import type { Driver } from './driver.ts';
 import { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
+import type { FollowerLog } from './log/follower-log.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
 import type { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import type { SnapshotSender } from './log/snapshot-sender.ts';
@@ -75,6 +77,7 @@ export class MemberAssembly implements MemberContext {
   readonly snapshots: SnapshotReceiver;
   readonly snapshotSender: SnapshotSender;
   readonly compactor: LogCompactor;
+  readonly followerLog: FollowerLog;
   readonly slowDisk: SlowDisk;
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
@@ -109,6 +112,7 @@ export class MemberAssembly implements MemberContext {
     this.snapshots = makeSnapshotReceiver(this);
     this.snapshotSender = makeSnapshotSender(this);
     this.compactor = makeCompactor(this);
+    this.followerLog = makeFollowerLog(this);
     this.checkpointer = new Checkpointer(member, opened, (event) => this.events.report(event));
     this.scrubber = makeScrubber(this);
     this.reclaimer = makeReclaimer(this);

@@ -16,6 +16,7 @@ import type { Driver } from './driver.ts';
 import type { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
+import type { FollowerLog } from './log/follower-log.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
 import type { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import type { SnapshotSender } from './log/snapshot-sender.ts';
@@ -62,6 +63,7 @@ export interface MemberComponents extends MemberFoundation {
   readonly snapshots: SnapshotReceiver;
   readonly snapshotSender: SnapshotSender;
   readonly compactor: LogCompactor;
+  readonly followerLog: FollowerLog;
   readonly slowDisk: SlowDisk;
 
   readonly leases: LeaseKeeper;

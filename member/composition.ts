@@ -4,6 +4,7 @@ import { COMMAND_FORMAT, encodeLogCommand } from '../proto/command.ts';
 import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import { createRaft } from '../raft/node.ts';
 import type { RaftNode, SnapshotMeta } from '../raft/types.ts';
+import { isAccused } from '../storage/machine/alarms.ts';
 import { WatchHub } from '../watch/hub.ts';
 import { FRAGMENT_OVERHEAD_BYTES, WATCH_LIMITS } from '../watch/limits.ts';
 import { Replica } from './apply/replica.ts';
@@ -22,19 +23,21 @@ import { WatchService } from './clients/watch-service.ts';
 import { DEFAULT_AUTH, peerAddressOf } from './config.ts';
 import type { MemberContext } from './context.ts';
 import { Driver } from './driver.ts';
-import { MEMBER_LIMITS, MEMORY_LIMITS } from './limits.ts';
+import { FITNESS_LIMITS, MEMBER_LIMITS, MEMORY_LIMITS } from './limits.ts';
 import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
+import { FollowerLog } from './log/follower-log.ts';
 import { LogCompactor } from './log/log-compactor.ts';
 import { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import { SnapshotSender } from './log/snapshot-sender.ts';
 import { freeBytesAt } from './member-io.ts';
 import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-calls.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
-import { Peers } from './peers/peers.ts';
+import { Peers, resultOf } from './peers/peers.ts';
 import { RemovalReports } from './peers/removal-reports.ts';
 import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
+import { walPath } from './start/wal-place.ts';
 
 /**
  * Connects the components of a member. Each function creates one of them. Dependencies that a component
@@ -76,6 +79,7 @@ export function makeReplica(context: MemberContext): Replica {
     onWritten: (ms) => {
       metrics.backendCommit.observe(ms / 1000);
       context.compactor.check();
+      context.followerLog.check();
     },
     onCompacted: (revision) => {
       events.report({ type: 'storeCompacted', revision });
@@ -307,8 +311,16 @@ export function makeDriver(context: MemberContext): Driver {
         events.report({ type: 'snapshotFailed', reason: messageOf(error) });
         return undefined; // Raft retries the read later
       }),
+    readEntries: (wanted) => context.followerLog.read(wanted),
+    isBacklogged: () => isBacklogged(context),
     onFailure: (error) => events.onFailure(error),
   });
+}
+
+function isBacklogged({ member, raft, replica }: MemberContext): boolean {
+  const { backlogBuffers, backlogBytes } = MEMORY_LIMITS;
+  const waitingBytes = raft.logBytesAfter(replica.applied.index) - raft.logBytesAfter(raft.commit);
+  return waitingBytes > Math.min(backlogBytes, backlogBuffers * member.budget.plan.bufferBytes);
 }
 
 export function makeSlowDisk(context: MemberContext): SlowDisk {
@@ -418,9 +430,29 @@ export function makeCompactor(context: MemberContext): LogCompactor {
     replica: context.replica,
     limits: member.limits,
     logBytes: () => member.budget.plan.logBytes,
-    headroomBytes: () =>
-      member.budget.headroomBytes + context.raft.logBytesAfter(0 as Index) + member.machine.memory().values,
-    onCompacted: (index) => events.report({ type: 'logCompacted', index }),
+    onCompacted: (index) => {
+      events.report({ type: 'logCompacted', index });
+      context.followerLog.check();
+    },
+    onFailure: (error) => events.onFailure(error),
+  });
+}
+
+export function makeFollowerLog({ member, events, raft, opened }: MemberContext): FollowerLog {
+  return new FollowerLog({
+    clock: member.io.clock,
+    raft,
+    wal: opened.wal,
+    limits: member.limits,
+    tickMs: member.times.tickMs,
+    storeBytes: () => member.machine.size().usedBytes,
+    freeBytes: () => freeBytesAt(member.io, walPath(member.config)),
+    isFenced: (id) => isAccused(member.machine, id),
+    appliedBy: async (id) => {
+      const answer = await member.ask(id, { case: 'memberStatus', memberStatus: {} }, FITNESS_LIMITS.probeTimeoutMs);
+      return resultOf(answer, 'memberStatus').memberStatus.appliedIndex;
+    },
+    onEvent: (event) => events.report(event),
     onFailure: (error) => events.onFailure(error),
   });
 }

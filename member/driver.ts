@@ -35,6 +35,9 @@ export interface DriverOptions {
   readonly readChunk: (
     wanted: Ready['snapshotReads'][number],
   ) => Promise<Parameters<RaftNode['provideSnapshotChunk']>[1]>;
+  readonly readEntries: (wanted: Ready['logReads'][number]) => Promise<readonly Entry[] | undefined>;
+  /** Reports whether the committed entries that wait to be applied have used up their memory. */
+  readonly isBacklogged: () => boolean;
   /** Called when the log or a snapshot cannot be written. The member must stop. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -73,6 +76,8 @@ export class Driver {
    */
   #applyTail: Promise<void> | undefined;
   #cancelTick: () => void = () => undefined;
+  /** The newest acknowledgement of entries, while it is held back. */
+  #heldResponse: Message | undefined;
   #role: SoftState;
   #electedMs: number;
 
@@ -162,6 +167,7 @@ export class Driver {
   applied(index: Index): void {
     if (this.#stopped) return;
     this.#raft.applied(index);
+    if (this.#heldResponse !== undefined) this.#respond([]);
     this.#scheduleIfNeeded();
   }
 
@@ -252,6 +258,7 @@ export class Driver {
     for (const { context, index } of ready.reads) onRead(context, index);
     for (const context of ready.readsDropped) onReadDropped(context);
     for (const wanted of ready.snapshotReads) void this.#provide(wanted);
+    for (const wanted of ready.logReads) void this.#provideEntries(wanted);
   }
 
   /**
@@ -373,8 +380,31 @@ export class Driver {
     if (last !== undefined) this.#options.onPersisted(last);
     this.#raft.persisted(ready.sequence);
     if (checked !== undefined) this.#raft.snapshotChecked(checked.meta, checked);
-    this.#options.send(ready.messagesAfterPersist);
+    this.#respond(ready.messagesAfterPersist);
     this.#scheduleIfNeeded();
+  }
+
+  /**
+   * Sends the messages that had to wait for the disk. A member that cannot apply entries as fast as they arrive delays
+   * its acknowledgements, so that the leader's flow control bounds the log in its memory.
+   */
+  #respond(messages: readonly Message[]): void {
+    const { send, isBacklogged } = this.#options;
+    const held = this.#heldResponse;
+    if (isBacklogged()) {
+      this.#heldResponse = messages.findLast(({ type }) => type === 'append-response') ?? held;
+      send(messages.filter(({ type }) => type !== 'append-response'));
+      return;
+    }
+    this.#heldResponse = undefined;
+    send(held === undefined ? messages : [held, ...messages]);
+  }
+
+  async #provideEntries(wanted: Ready['logReads'][number]): Promise<void> {
+    const entries = await this.#options.readEntries(wanted);
+    if (this.#stopped) return;
+    this.#raft.provideEntries(wanted, entries);
+    this.schedule();
   }
 
   async #provide(wanted: Ready['snapshotReads'][number]): Promise<void> {

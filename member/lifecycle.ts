@@ -41,6 +41,7 @@ export async function stopComponents(
   if (isClean) await context.checkpointer.settle(isDriven);
   await Promise.all([isDriven, context.peers.close(), context.replica.stop(), context.founding.amended]);
   await context.compactor.stop();
+  await context.followerLog.stop();
   await context.reclaimer.stop();
   await context.snapshotSender.close();
   await context.snapshots.close();

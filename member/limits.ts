@@ -75,16 +75,10 @@ export const MEMBER_LIMITS = {
   /** The retained entries are limited to this fraction of the bytes that trigger a log compaction. */
   catchUpShare: 1 / 2,
   /**
-   * For a disconnected follower, the leader retains as much log as the store's size, up to this limit. A member that
-   * restarts under load needs about ten seconds of log.
+   * For a disconnected follower, the leader keeps as much log on disk as the store's size, up to this limit. A member
+   * that restarts under load needs about ten seconds of log.
    */
   followerLogBytes: 256 * 1024 * 1024,
-  /**
-   * Bounds on the log retained for a follower from the start of a snapshot until it has caught up. Within them, the
-   * leader retains as much as the store's size.
-   */
-  leastAfterSnapshotBytes: 128 * 1024 * 1024,
-  mostAfterSnapshotBytes: 1024 * 1024 * 1024,
   /** The values that a follower caches while it receives a snapshot, beside those of its present state. */
   incomingCacheBytes: 64 * 1024 * 1024,
   /** A snapshot that no follower has read for this long is closed. */
@@ -250,6 +244,19 @@ export const MEMBER_LIMITS = {
   transferCheckMs: 5,
 } as const;
 
+/** The log that a leader keeps on disk for a follower (`log/follower-log.ts`). */
+export const FOLLOWER_LOG_LIMITS = {
+  /** From the start of a snapshot until the follower has caught up, it may take this much plus a multiple of the store. */
+  leastTransferBytes: 128 * 1024 * 1024,
+  transferFactor: 2,
+  /** A transfer is abandoned after this time without a response. Nothing is kept after `longestSilenceMs`. */
+  transferSilenceMs: 30_000,
+  longestSilenceMs: 600_000,
+  /** No more is read while the follower has this much to apply. It is asked again after the pause. */
+  unappliedBytes: 32 * 1024 * 1024,
+  unappliedPauseMs: 20,
+} as const;
+
 /** How a member compares itself with its peers (`background/fitness.ts`). */
 export const FITNESS_LIMITS = {
   /** The length of a round, in which each peer is probed once, and the timeout of a probe. */
@@ -293,8 +300,9 @@ export const MEMORY_LIMITS = {
   repackKeys: 50_000,
   /** A proposal of this size waits while the unapplied log is full. Smaller ones are bounded by their number. */
   largeProposalBytes: 1024,
-  /** The part of the headroom for calls that the log for a follower may take. It is twice as much after a snapshot. */
-  followerLogShare: 1 / 4,
+  /** A follower delays its acknowledgements while its committed but unapplied log exceeds these buffers or bytes. */
+  backlogBuffers: 4,
+  backlogBytes: 256 * 1024 * 1024,
   /** The rows and bytes that are read from the backend at a time. */
   fetchRows: 512,
   fetchBytes: 4 * 1024 * 1024,

@@ -198,6 +198,7 @@ export class MemberEvents {
     background.tick();
     this.#context.checkpointer.tick();
     this.#context.scrubber.tick();
+    this.#context.followerLog.check();
     this.#leaveLeadership();
     this.#context.slowness.tick();
     this.#context.keeper.tick();

@@ -43,7 +43,10 @@ export function tickLeader(core: Core, leadership: Leadership): void {
       return;
     }
   }
-  for (const progress of leadership.progress.values()) progress.sender?.tick();
+  for (const progress of leadership.progress.values()) {
+    progress.silentTicks++;
+    progress.sender?.tick();
+  }
   if (core.heartbeatElapsed < core.options.heartbeatTicks) return;
   core.heartbeatElapsed = 0;
   leadership.readRace = true;
@@ -85,6 +88,8 @@ export function stepLeader(core: Core, leadership: Leadership, message: Message)
   const progress = leadership.progress.get(message.from);
   if (progress === undefined) return;
   progress.recentActive = true;
+  progress.silentTicks = 0;
+  progress.isLeftBehind = false;
   switch (message.type) {
     case 'append-response':
       onAppendResponse(core, leadership, progress, message);
@@ -94,6 +99,7 @@ export function stepLeader(core: Core, leadership: Leadership, message: Message)
       return;
     case 'snapshot-chunk-response':
       if (progress.sender?.meta?.index !== message.index) return;
+      progress.snapshotBytes = message.nextOffset;
       if (message.rejected) progress.sender.refuse(message.nextOffset);
       else progress.sender.acknowledge(message.nextOffset);
       return;

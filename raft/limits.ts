@@ -48,6 +48,9 @@ export const MAX_READ_ROUNDS_IN_FLIGHT = 4;
 /** Maximum snapshot chunks read or sent beyond the follower's last acknowledgement. */
 export const MAX_SNAPSHOT_CHUNKS_IN_FLIGHT = 4;
 
+/** Chunks are repeated after an election timeout without a response. That time doubles up to this multiple. */
+export const MAX_SNAPSHOT_PATIENCE = 8;
+
 /** Maximum number of changes in one ConfChange. */
 export const MAX_CONF_CHANGES = 64;
 

@@ -2,6 +2,7 @@ import { assert, broken } from '../base/assert.ts';
 import type { Index, Term } from '../base/brand.ts';
 import { EntryList } from './entry-list.ts';
 import { ENTRY_OVERHEAD_BYTES } from './limits.ts';
+import { StoredLog } from './stored-log.ts';
 import type { Entry } from './types.ts';
 
 /** Returns the size of an entry as counted by every byte limit. */
@@ -38,6 +39,7 @@ export class RaftLog {
   #stable: Index;
   #handedToDisk: Index;
   readonly #writes: Write[] = [];
+  #stored: StoredLog;
 
   /** `entries` follow `snapshot` without a gap and are all on disk. */
   constructor(
@@ -47,6 +49,7 @@ export class RaftLog {
   ) {
     this.#snapshotIndex = snapshot.index;
     this.#snapshotTerm = snapshot.term;
+    this.#stored = new StoredLog(snapshot.index, snapshot.term);
     this.#entries = new EntryList(this.firstIndex);
     this.#totals = [];
     this.#totalBefore = 0;
@@ -84,6 +87,16 @@ export class RaftLog {
     return this.#snapshotIndex;
   }
 
+  /** The compacted entries that are still on disk. */
+  get stored(): StoredLog {
+    return this.#stored;
+  }
+
+  /** Like `termOf`, but also for the entries in `stored`. */
+  knownTermOf(index: Index): Term | undefined {
+    return this.termOf(index) ?? this.#stored.termOf(index);
+  }
+
   /** Returns the term of `index`, or undefined if it is before the snapshot or past the end. */
   termOf(index: Index): Term | undefined {
     if (index === this.#snapshotIndex) return this.#snapshotTerm;
@@ -103,7 +116,7 @@ export class RaftLog {
     let low = this.#snapshotIndex as number;
     let high = Math.min(index, this.lastIndex);
     while (low < high) {
-      const middle = (low + high + 1) >> 1;
+      const middle = Math.ceil((low + high) / 2);
       if ((this.termOf(middle as Index) as Term) <= term) low = middle;
       else high = middle - 1;
     }
@@ -174,14 +187,24 @@ export class RaftLog {
     this.#totalBefore = 0;
     this.#snapshotIndex = index;
     this.#snapshotTerm = term;
+    this.#stored = new StoredLog(index, term);
     this.#commit = this.#handedOut = this.#stable = this.#handedToDisk = index;
     for (const write of this.#writes) write.last = Math.min(write.last, index) as Index;
   }
 
-  /** Discards entries up to and including `index`, which must be applied. */
+  /** Moves the entries up to and including `index`, which must be applied, to `stored`. */
   compact(index: Index): void {
-    assert(index <= this.#applied, 'only applied entries can be compacted');
     if (index <= this.#snapshotIndex) return;
+    assert(index <= this.#applied, 'only applied entries can be compacted');
+    for (let last = this.#snapshotIndex; last < index; ) {
+      const term = this.termOf((last + 1) as Index) as Term;
+      last = this.lastIndexWithin(index, term);
+      this.#stored.extend(last, term);
+    }
+    this.#dropUpTo(index);
+  }
+
+  #dropUpTo(index: Index): void {
     const gone = index - this.#snapshotIndex;
     this.#snapshotTerm = this.termOf(index) as Term;
     this.#totalBefore = this.#totals[gone - 1] as number;

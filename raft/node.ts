@@ -1,4 +1,4 @@
-import { assert, broken } from '../base/assert.ts';
+import { broken } from '../base/assert.ts';
 import type { Index, MemberId, Term } from '../base/brand.ts';
 import { NO_MEMBER } from '../base/brand.ts';
 import { campaign, onOwnVotePersisted } from './candidate.ts';
@@ -19,14 +19,14 @@ import { onMemberGone, tickLeaderLoss } from './leader-loss.ts';
 import { assertOptions, MAX_APPLYING_BYTES, MAX_COMMITTED_BYTES_PER_READY } from './limits.ts';
 import { changeConfiguration, confStateOf } from './membership.ts';
 import { holdsBackReads, hurryReads, raceForReads } from './reading.ts';
-import { compactionLimit, sendSnapshotChunk } from './replication.ts';
+import { compactLog, logNeeds, releaseLog, sendSnapshotChunk, takeEntries } from './replication.ts';
 import type { SnapshotChunk } from './snapshot.ts';
 import type {
   ConfChange,
   ConfState,
   Entry,
   HardState,
-  KeptLog,
+  LogNeed,
   Message,
   ProposeResult,
   RaftNode,
@@ -69,6 +69,10 @@ class Node implements RaftNode {
 
   get term(): Term {
     return this.#core.term;
+  }
+
+  get firstIndex(): Index {
+    return this.#core.log.firstIndex;
   }
 
   get lastIndex(): Index {
@@ -204,6 +208,7 @@ class Node implements RaftNode {
       readsDropped: outgoing.readsDropped,
       snapshotChunks: outgoing.snapshotChunks,
       snapshotReads: outgoing.snapshotReads,
+      logReads: outgoing.logReads,
       snapshot: outgoing.snapshot,
     };
   }
@@ -236,6 +241,10 @@ class Node implements RaftNode {
     if (sender !== undefined) sendSnapshotChunk(core, to, sender, chunk);
   }
 
+  provideEntries(read: Ready['logReads'][number], entries: readonly Entry[] | undefined): void {
+    takeEntries(this.#touched, read, entries);
+  }
+
   snapshotChecked(meta: SnapshotMeta, options: { readonly isWhole: boolean }): void {
     onSnapshotChecked(this.#touched, meta, options.isWhole);
   }
@@ -253,12 +262,17 @@ class Node implements RaftNode {
     if (progress?.state === 'replicate') progress.becomeProbe();
   }
 
-  compact(index: Index, kept: KeptLog): void {
-    const core = this.#touched;
-    assert(index <= core.log.applied, 'only applied entries can be compacted');
-    if (index <= core.log.snapshotIndex) return;
-    const { leadership } = core;
-    core.log.compact(leadership === undefined ? index : compactionLimit(core, leadership, index, kept));
+  compact(index: Index): void {
+    compactLog(this.#touched, index);
+  }
+
+  logNeeds(): readonly LogNeed[] {
+    const core = this.#core;
+    return core.leadership === undefined ? [] : logNeeds(core, core.leadership);
+  }
+
+  release(index: Index): void {
+    releaseLog(this.#touched, index);
   }
 
   stepDown(): void {
@@ -292,7 +306,7 @@ class Node implements RaftNode {
   }
 
   termOf(index: Index): Term | undefined {
-    return this.#core.log.termOf(index);
+    return this.#core.log.knownTermOf(index);
   }
 
   #proposeEntry(entry: { readonly type: Entry['type']; readonly data: Uint8Array }): ProposeResult {

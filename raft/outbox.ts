@@ -13,6 +13,7 @@ export class Outbox {
   readsDropped: Mutable<Ready['readsDropped']> = [];
   snapshotChunks: Mutable<Ready['snapshotChunks']> = [];
   snapshotReads: Mutable<Ready['snapshotReads']> = [];
+  logReads: Mutable<Ready['logReads']> = [];
   snapshot: SnapshotMeta | undefined;
 
   #forwardTo: MemberId | undefined;
@@ -54,25 +55,25 @@ export class Outbox {
       this.readsDropped.length === 0 &&
       this.snapshotChunks.length === 0 &&
       this.snapshotReads.length === 0 &&
+      this.logReads.length === 0 &&
       this.snapshot === undefined
     );
   }
 
   /** Returns the accumulated output and empties the outbox. */
-  take(): Pick<
-    Ready,
-    'messages' | 'messagesAfterPersist' | 'reads' | 'readsDropped' | 'snapshotChunks' | 'snapshotReads' | 'snapshot'
-  > {
-    const { messages, messagesAfterPersist, reads, readsDropped, snapshotChunks, snapshotReads, snapshot } = this;
+  take(): Omit<Ready, 'sequence' | 'softState' | 'hardState' | 'entries' | 'mustSync' | 'committed'> {
+    const { messages, messagesAfterPersist, reads, readsDropped, snapshotChunks, snapshotReads, logReads, snapshot } =
+      this;
     this.messages = [];
     this.messagesAfterPersist = [];
     this.reads = [];
     this.readsDropped = [];
     this.snapshotChunks = [];
     this.snapshotReads = [];
+    this.logReads = [];
     this.snapshot = undefined;
     this.#forwardTo = undefined;
     this.#forwardedTotal = 0;
-    return { messages, messagesAfterPersist, reads, readsDropped, snapshotChunks, snapshotReads, snapshot };
+    return { messages, messagesAfterPersist, reads, readsDropped, snapshotChunks, snapshotReads, logReads, snapshot };
   }
 }

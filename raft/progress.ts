@@ -1,5 +1,6 @@
 import type { Index } from '../base/brand.ts';
 import type { SnapshotSender } from './snapshot.ts';
+import type { Entry } from './types.ts';
 
 /** The appends in flight to one follower, oldest first, in a ring limited by message count and bytes. */
 export class Inflights {
@@ -60,6 +61,8 @@ export class Progress {
   learner: boolean;
   /** Whether the member has responded since the last quorum check. */
   recentActive: boolean;
+  /** Ticks since its last response. */
+  silentTicks = 0;
   /** Whether a probe is in flight. Cleared by its response or, in case it was lost, by a heartbeat response. */
   probeSent = false;
   /** Whether an append must be sent, even an empty one, to detect lost messages. */
@@ -73,8 +76,14 @@ export class Progress {
   sender: SnapshotSender | undefined;
   /** Whether the member is catching up after a snapshot. More log is retained for it, to avoid a second snapshot. */
   followsSnapshot = false;
-  /** Whether the entries that the member needs are compacted or too large to retain, so that it needs a snapshot. */
+  /** The bytes of its last snapshot that the member has acknowledged. */
+  snapshotBytes = 0;
+  /** Whether entries that the member may need were released. Nothing is retained for it until it responds. */
   isLeftBehind = false;
+  /** Compacted entries that the driver has read for the member, and that are not sent yet. */
+  loaded: readonly Entry[] = [];
+  /** Whether the driver is reading more of them. */
+  isLoading = false;
   readonly inflights: Inflights;
 
   constructor(
@@ -108,7 +117,6 @@ export class Progress {
     this.#enter('snapshot');
     this.sender = sender;
     this.followsSnapshot = true;
-    this.isLeftBehind = false;
   }
 
   /** Records that the member's log matches up to `index`. Returns false if that was already known. */
@@ -140,6 +148,7 @@ export class Progress {
     this.probeSent = false;
     this.nudged = false;
     this.sender = undefined;
+    this.loaded = [];
     this.inflights.reset();
   }
 }

@@ -1,5 +1,5 @@
 import type { Index, MemberId, Term } from '../base/brand.ts';
-import { MAX_SNAPSHOT_CHUNKS_IN_FLIGHT } from './limits.ts';
+import { MAX_SNAPSHOT_CHUNKS_IN_FLIGHT, MAX_SNAPSHOT_PATIENCE } from './limits.ts';
 import type { Message, SnapshotMeta } from './types.ts';
 
 export interface SnapshotChunk {
@@ -33,6 +33,8 @@ export class SnapshotSender {
   #rewoundTo = -1;
   #pauseTicks = 0;
   #idleTicks = 0;
+  /** The multiple of the timeout that applies. It grows, because repeated chunks would fill a slow link. */
+  #patience = 1;
 
   /** After `timeoutTicks` without a response, the chunks in flight are considered lost. */
   constructor(options: { readonly chunkBytes: number; readonly timeoutTicks: number }) {
@@ -88,11 +90,11 @@ export class SnapshotSender {
 
   /** Records that the follower has all bytes before `nextOffset`. */
   acknowledge(nextOffset: number): void {
+    this.#idleTicks = 0; // also for a duplicate, behind which later chunks may be waiting
     if (nextOffset <= this.#acked) return;
     this.#acked = nextOffset;
     if (nextOffset > this.#sent) this.#sent = nextOffset; // the follower has more than a rewind assumed
     if (nextOffset > this.#asked) this.#asked = nextOffset;
-    this.#idleTicks = 0;
     this.#rewoundTo = -1;
   }
 
@@ -120,7 +122,9 @@ export class SnapshotSender {
     // Time spent waiting for the driver to read the snapshot is not idle time. A follower that has all chunks does not
     // respond until it has installed them, however long that takes.
     const isBeingRead = this.#asked > this.#sent;
-    if (!isBeingRead && ++this.#idleTicks >= this.#timeoutTicks) this.#rewindTo(this.#acked);
+    if (isBeingRead || ++this.#idleTicks < this.#patience * this.#timeoutTicks) return;
+    this.#patience = Math.min(2 * this.#patience, MAX_SNAPSHOT_PATIENCE);
+    this.#rewindTo(this.#acked);
   }
 
   #rewindTo(offset: number): void {

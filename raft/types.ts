@@ -119,12 +119,17 @@ export interface SoftState {
   readonly term: Term;
 }
 
-/** Limits on the log bytes that a leader retains for each lagging follower. */
-export interface KeptLog {
-  /** The normal limit. Beyond it, a snapshot is cheaper. */
-  readonly usualBytes: number;
-  /** The limit for a follower that is receiving a snapshot or catching up after one. */
-  readonly afterSnapshotBytes: number;
+/** The part of the leader's log that a follower still needs. */
+export interface LogNeed {
+  readonly member: MemberId;
+  /** Replication resumes after this index. */
+  readonly after: Index;
+  /** `after-snapshot` lasts from the end of a snapshot until the follower is served from memory again. */
+  readonly phase: 'log' | 'snapshot' | 'after-snapshot';
+  /** The bytes of that snapshot that it has received. */
+  readonly snapshotBytes: number;
+  /** Ticks since its last response. */
+  readonly silentTicks: number;
 }
 
 /**
@@ -172,7 +177,7 @@ export interface Ready {
   readonly snapshot: SnapshotMeta | undefined;
   /**
    * Requests for outgoing snapshot data; answer each with provideSnapshotChunk. Offset 0 without `meta` selects the
-   * newest snapshot, whose index must be >= firstIndex - 1. With `meta`, return the same bytes of that snapshot as
+   * newest snapshot, whose index must not be released. With `meta`, return the same bytes of that snapshot as
    * before. Every chunk is `maxBytes` long except the last, which is marked `done`. A read at the end returns an empty
    * `done` chunk.
    */
@@ -182,6 +187,8 @@ export interface Ready {
     readonly offset: number;
     readonly maxBytes: number;
   }[];
+  /** Requests for compacted entries that are not released; answer each with provideEntries. */
+  readonly logReads: readonly { readonly to: MemberId; readonly from: Index }[];
 }
 
 export type ProposeResult = 'accepted' | 'forwarded' | 'dropped';
@@ -244,6 +251,8 @@ export interface RaftNode {
   /** Cheap accessors for callers that cannot afford a full `status()`. */
   readonly role: Role;
   readonly term: Term;
+  /** The first entry in memory. */
+  readonly firstIndex: Index;
   readonly lastIndex: Index;
   readonly commit: Index;
   /** Returns the size of the entries in memory after `index`. */
@@ -282,6 +291,11 @@ export interface RaftNode {
       | undefined,
   ): void;
   /**
+   * Answers one of `logReads` with entries from its index on. If there are none, the read is repeated. Pass undefined
+   * if they cannot be read: the follower then receives a snapshot.
+   */
+  provideEntries(read: Ready['logReads'][number], entries: readonly Entry[] | undefined): void;
+  /**
    * Reports the result of verifying a received snapshot. If it is intact, the next Ready carries it as `snapshot`;
    * otherwise it is discarded and the leader is asked for a new one. Call this after persisted() for the Ready with the
    * last chunk.
@@ -294,14 +308,15 @@ export interface RaftNode {
    * A wrong report is harmless (see leader-loss.ts).
    */
   reportGone(member: MemberId): void;
-  /**
-   * Discards entries up to and including `index` (<= applied); a follower that needs them receives a snapshot. A leader
-   * retains more for lagging followers, within `kept`. status().firstIndex shows the result.
-   */
-  compact(index: Index, kept: KeptLog): void;
+  /** Drops the entries up to and including `index` (<= applied) from memory. They stay on disk until `release`. */
+  compact(index: Index): void;
+  /** Returns the needs of the followers that can resume from the log. Empty except on the leader. */
+  logNeeds(): readonly LogNeed[];
+  /** Gives up the compacted entries up to and including `index`. A follower that needs them receives a snapshot. */
+  release(index: Index): void;
   /** Steps down (on a stalled disk or shutdown) and asks the most up-to-date follower to campaign immediately. */
   stepDown(): void;
   status(): RaftStatus;
-  /** Returns the term of an entry in the log or of the snapshot, or undefined if it is unknown. */
+  /** Returns the term of an entry that is not released or of the one before those, and undefined for any other. */
   termOf(index: Index): Term | undefined;
 }

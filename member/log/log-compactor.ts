@@ -1,17 +1,15 @@
 import type { Index } from '../../base/brand.ts';
-import type { KeptLog, RaftNode } from '../../raft/types.ts';
+import type { RaftNode } from '../../raft/types.ts';
 import type { Wal } from '../../storage/wal/wal.ts';
 import type { Replica } from '../apply/replica.ts';
 import type { MemberLimits } from '../config.ts';
-import { MEMBER_LIMITS, MEMORY_LIMITS } from '../limits.ts';
+import { MEMBER_LIMITS } from '../limits.ts';
 
 export interface LogCompactorOptions {
   readonly raft: RaftNode;
   readonly wal: Wal;
   readonly replica: Replica;
   readonly limits: MemberLimits;
-  /** Returns the memory that the state leaves for the log and for calls. */
-  readonly headroomBytes: () => number;
   /** Returns the part of the memory limit for the log between two compactions. */
   readonly logBytes: () => number;
   readonly onCompacted: (index: Index) => void;
@@ -19,8 +17,8 @@ export interface LogCompactorOptions {
 }
 
 /**
- * Compacts the log once the backend has synced the effects of its oldest entries. Some entries are retained for
- * slightly lagging followers; the others get a snapshot.
+ * Compacts the log once the backend has synced the effects of its oldest entries. Some entries stay in memory for
+ * slightly lagging followers. `FollowerLog` decides how long the others stay on disk.
  */
 export class LogCompactor {
   readonly #options: LogCompactorOptions;
@@ -82,28 +80,16 @@ export class LogCompactor {
       this.#bytesSince = 0;
       await replica.writer.sync();
       const index = (written - kept) as Index;
-      const term = index > 0 ? raft.termOf(index) : undefined;
+      const term = index >= raft.firstIndex ? raft.termOf(index) : undefined;
       if (term === undefined || this.#stopped) return;
       const snapshot = { index, term, conf: replica.machine.conf() };
       await wal.append({ hardState: undefined, entries: [], snapshot }, { sync: true });
-      await wal.releaseTo(index);
       if (this.#stopped) return;
-      raft.compact(index, await this.#keptForFollowers());
+      raft.compact(index);
       onCompacted(index);
     } catch (error) {
       if (!this.#stopped) onFailure(error);
     }
-  }
-
-  /** Returns the log retention limits. If a follower needs more log than the store's size, a snapshot is cheaper. */
-  async #keptForFollowers(): Promise<KeptLog> {
-    const { liveBytes } = await this.#options.replica.writer.size();
-    const { mostAfterSnapshotBytes, leastAfterSnapshotBytes } = MEMBER_LIMITS;
-    const mostBytes = MEMORY_LIMITS.followerLogShare * this.#options.headroomBytes();
-    return {
-      usualBytes: Math.min(liveBytes, this.#options.limits.followerLogBytes, mostBytes),
-      afterSnapshotBytes: Math.min(Math.max(liveBytes, leastAfterSnapshotBytes), mostAfterSnapshotBytes, 2 * mostBytes),
-    };
   }
 
   /**

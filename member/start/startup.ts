@@ -4,11 +4,11 @@ import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { planMemory } from '../../io/memory-plan.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
-import { AlarmType, type Member } from '../../proto/gen/etcd.ts';
+import type { Member } from '../../proto/gen/etcd.ts';
 import type { ConfState, RaftState } from '../../raft/types.ts';
 import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
 import { KEYSPACES } from '../../storage/backend/keyspaces.ts';
-import { isFenced } from '../../storage/machine/alarms.ts';
+import { isAccused } from '../../storage/machine/alarms.ts';
 import { createMachine, newerFormat } from '../../storage/machine/create.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { META, readApplied } from '../../storage/machine/rows.ts';
@@ -406,10 +406,6 @@ async function loadMachine(
   });
   if (restored.loaded.checkpoint === undefined) await removeCheckpoint(io.disk, config.dataDir);
   return restored;
-}
-
-function isAccused(machine: Machine, self: MemberId): boolean {
-  return machine.alarms(AlarmType.CORRUPT).some((active) => isFenced(active) && active.memberID === self);
 }
 
 /** Returns the Raft state for a log that has no entries after the machine's applied index. */

@@ -13,6 +13,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'hashesDiffer',
   'rebuilt',
   'snapshotRefused',
+  'catchUpAbandoned',
   'steppedDown',
   'diskFull',
   'shortage',

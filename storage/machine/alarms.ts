@@ -62,3 +62,8 @@ export function isFenced({ memberID, alarm, automatic }: ActiveAlarm): boolean {
 function keyOf(memberID: bigint, alarm: number): string {
   return `${alarm}/${memberID}`;
 }
+
+/** Reports whether a machine has the alarm that fences `member`. */
+export function isAccused(machine: { alarms(type: number): readonly ActiveAlarm[] }, member: bigint): boolean {
+  return machine.alarms(AlarmType.CORRUPT).some((active) => isFenced(active) && active.memberID === member);
+}

@@ -53,15 +53,18 @@ export function encodeFrame(
   return FRAME_HEADER_BYTES + padded(size);
 }
 
-/** Returns the frame header at `offset`, or undefined if there is no valid one. */
-export function frameHeaderAt(segment: Buffer, offset: number, prologue: Prologue): FrameHeader | undefined {
+/**
+ * Returns the frame header at `offset`, or undefined if there is no valid one. `segment` has the bytes of the file from
+ * `base` on.
+ */
+export function frameHeaderAt(segment: Buffer, offset: number, prologue: Prologue, base = 0): FrameHeader | undefined {
   if (offset + FRAME_HEADER_BYTES > segment.length) return undefined;
   const bodyBytes = segment.readUInt32LE(offset);
   const durableBytes = segment.readUInt32LE(offset + 4);
   // A frame is never empty and never claims durability past its own offset. Checking this first avoids most checksums
   // during a search.
-  if (bodyBytes === 0 || durableBytes > offset) return undefined;
-  const checksum = crc32c(segment.subarray(offset, offset + 12), seedOf(prologue, offset));
+  if (bodyBytes === 0 || durableBytes > base + offset) return undefined;
+  const checksum = crc32c(segment.subarray(offset, offset + 12), seedOf(prologue, base + offset));
   if (checksum !== segment.readUInt32LE(offset + 12)) return undefined;
   return { bodyBytes, durableBytes, bodyChecksum: segment.readUInt32LE(offset + 8) };
 }
@@ -72,11 +75,12 @@ export function frameBodyAt(
   offset: number,
   prologue: Prologue,
   header: FrameHeader,
+  base = 0,
 ): Buffer | undefined {
   const start = offset + FRAME_HEADER_BYTES;
   const end = start + padded(header.bodyBytes);
   if (end > segment.length) return undefined;
-  const checksum = bodyChecksum(prologue, segment.subarray(start, end), seedOf(prologue, offset));
+  const checksum = bodyChecksum(prologue, segment.subarray(start, end), seedOf(prologue, base + offset));
   if (checksum !== header.bodyChecksum) return undefined;
   return segment.subarray(start, start + header.bodyBytes);
 }

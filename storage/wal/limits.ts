@@ -13,6 +13,10 @@ export const WAL_LIMITS = {
   /** Maximum size of queued appends. An append beyond it fails with QUEUE_FULL and has no effect. */
   maxQueuedBytes: 512 * 1024 * 1024,
   maxQueuedAppends: 65_536,
+  /** The frames that one `read` returns take at most this size, unless it is a single one. */
+  spanBytes: 1024 * 1024,
+  /** A start with more segments skips those that the snapshot marker covers. They were kept for a follower. */
+  maxReplayedSegments: 8,
 } as const;
 
 assert(WAL_LIMITS.allocateStepBytes <= WAL_LIMITS.segmentBytes, 'a segment is reserved in at least one step');

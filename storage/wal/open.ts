@@ -2,11 +2,13 @@ import { dirname, join } from 'node:path';
 import { compareBytes } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import type { Disk } from '../../io/interfaces.ts';
+import { firstNeededSegment } from './first-needed.ts';
 import { segmentName, sequenceOf, WAL_FORMAT_VERSION } from './prologue.ts';
 import { readSegment, type SegmentContent } from './reader.ts';
 import { NO_SNAPSHOT, NO_STATE, Replay } from './replay.ts';
 import { prepareSegmentFile, Segment, type SegmentOptions, startSegment, successorOf } from './segment.ts';
 import { type SealedSegment, SegmentedWal, segmentOptions, type WalOptions } from './segmented-wal.ts';
+import { Spans } from './spans.ts';
 import type { Wal, WalContent } from './wal.ts';
 import { corrupt, WalError } from './wal-error.ts';
 
@@ -25,7 +27,8 @@ export async function createWal(disk: Disk, dir: string, metadata: Uint8Array, o
   if (await walExists(disk, dir)) throw new WalError('EXISTS', `${dir} has a log already`, { file: dir });
   await disk.makeDirectory(dir);
   const sizes = segmentOptions(options);
-  const state = { metadata, hardState: NO_STATE, snapshot: NO_SNAPSHOT, entries: [], sealed: [], isFresh: true };
+  const empty = { entries: [], sealed: [], spans: new Spans(), isFresh: true };
+  const state = { ...empty, metadata, hardState: NO_STATE, snapshot: NO_SNAPSHOT };
   const prologue = { version: WAL_FORMAT_VERSION, sequence: 1, salt: crc32c(metadata), lastIndex: 0 };
   const file = await prepareSegmentFile(disk, dir, sizes);
   const segment = await startSegment(disk, dir, file, {
@@ -51,10 +54,10 @@ export async function openWal(
   // If a process was killed between renaming a segment and syncing the directory, a later power failure could undo the
   // rename and lose everything acknowledged from that segment since.
   await disk.syncDirectory(dir);
-  const { replay, sealed, last } = await replaySegments(disk, dir, sequences);
+  const { replay, sealed, spans, last } = await replaySegments(disk, dir, sequences);
   const { metadata, hardState, snapshot, entries } = replay;
   const segment = await reopen(disk, last, segmentOptions(options));
-  const state = { metadata, hardState, snapshot, entries, sealed, isFresh: last.content.isFresh };
+  const state = { metadata, hardState, snapshot, entries, sealed, spans, isFresh: last.content.isFresh };
   const repairedBytes = Math.max(0, last.content.tornEndBytes - last.content.endBytes);
   const content = { metadata, hardState, snapshot, entries, repairedBytes };
   if (!last.content.isSealed) return { wal: new SegmentedWal(disk, dir, segment, state, options), content };
@@ -73,12 +76,14 @@ async function replaySegments(
   disk: Disk,
   dir: string,
   sequences: readonly number[],
-): Promise<{ replay: Replay; sealed: SealedSegment[]; last: LastSegment }> {
+): Promise<{ replay: Replay; sealed: SealedSegment[]; spans: Spans; last: LastSegment }> {
   const replay = new Replay();
-  const sealed: SealedSegment[] = [];
+  const spans = new Spans();
+  const first = await firstNeededSegment(disk, dir, sequences);
+  const sealed: SealedSegment[] = sequences.slice(0, first).map((sequence) => ({ sequence, maxIndex: 0 }));
   let last: LastSegment | undefined;
-  let expected = sequences[0];
-  for (const sequence of sequences) {
+  let expected = sequences[first];
+  for (const sequence of sequences.slice(first)) {
     const path = join(dir, segmentName(sequence));
     if (sequence !== expected) throw corrupt(join(dir, segmentName(expected ?? 0)), 0, 'this segment is missing');
     const bytes = asBuffer(await disk.readFile(path));
@@ -86,11 +91,12 @@ async function replaySegments(
     if (content.tornEndBytes > content.endBytes) await assertSame(disk, path, bytes);
     if (last !== undefined) sealed.push({ sequence: sequence - 1, maxIndex: last.maxIndex });
     last = { content, path, maxIndex: replay.add(content, path) };
+    for (const frame of content.frames) spans.add(content.prologue, frame);
     expected = sequence + 1;
   }
   if (last === undefined) throw new WalError('NOT_FOUND', `${dir} has no log`, { file: dir });
   replay.finish(last.path);
-  return { replay, sealed, last };
+  return { replay, sealed, spans, last };
 }
 
 /**

@@ -1,12 +1,15 @@
 import { FRAME_ALIGNMENT, frameBodyAt, frameBytes, frameHeaderAt } from './frame.ts';
 import { decodePrologue, PROLOGUE_BYTES, type Prologue } from './prologue.ts';
 import { decodeRecords, type WalRecord } from './records.ts';
+import type { Span } from './spans.ts';
 import { corrupt } from './wal-error.ts';
 
 /** The decoded contents of a segment. */
 export interface SegmentContent {
   readonly prologue: Prologue;
   readonly records: readonly WalRecord[];
+  /** The frames that have entries. */
+  readonly frames: readonly Span[];
   /** The offset of the next frame. */
   readonly endBytes: number;
   /** Whether the head is the segment's only frame. */
@@ -27,9 +30,10 @@ export interface SegmentContent {
  */
 export function readSegment(bytes: Buffer, file: string, place: { sequence: number; isLast: boolean }): SegmentContent {
   const prologue = decodePrologue(bytes, file, place.sequence);
-  const { records, endBytes, isSealed, isFresh } = readFrames(bytes, file, prologue);
+  const read = readFrames(bytes, file, prologue);
+  const { endBytes, isSealed } = read;
   if (endBytes === PROLOGUE_BYTES) throw corrupt(file, endBytes, 'the first record of the segment is damaged');
-  if (isSealed) return { prologue, records, endBytes, isSealed, isFresh, tornEndBytes: 0 };
+  if (isSealed) return { ...read, prologue, tornEndBytes: 0 };
   if (!place.isLast)
     throw corrupt(file, endBytes, 'a record is damaged, and a later segment proves that it was durable');
   const tornEndBytes = endOfContent(bytes, endBytes);
@@ -37,26 +41,35 @@ export function readSegment(bytes: Buffer, file: string, place: { sequence: numb
   if (proof !== undefined) {
     throw corrupt(file, endBytes, `a record is damaged, and the one at byte ${proof} proves that it was durable`);
   }
-  return { prologue, records, endBytes, isSealed, isFresh, tornEndBytes };
+  return { ...read, prologue, tornEndBytes };
 }
 
 function readFrames(
   bytes: Buffer,
   file: string,
   prologue: Prologue,
-): Pick<SegmentContent, 'records' | 'endBytes' | 'isSealed' | 'isFresh'> {
+): Omit<SegmentContent, 'prologue' | 'tornEndBytes'> {
   const records: WalRecord[] = [];
+  const frames: Span[] = [];
   let at = PROLOGUE_BYTES;
-  for (let frames = 0; ; frames++) {
+  for (let count = 0; ; count++) {
     const header = frameHeaderAt(bytes, at, prologue);
     const body = header && frameBodyAt(bytes, at, prologue, header);
     if (header === undefined || body === undefined)
-      return { records, endBytes: at, isSealed: false, isFresh: frames === 1 };
+      return { records, frames, endBytes: at, isSealed: false, isFresh: count === 1 };
     const decoded = decodeRecords(body);
     if (decoded === undefined) throw corrupt(file, at, 'a record with a valid checksum cannot be decoded');
-    for (const record of decoded) records.push(record);
-    at += frameBytes(header);
-    if (decoded.at(-1)?.type === 'seal') return { records, endBytes: at, isSealed: true, isFresh: false };
+    const end = at + frameBytes(header);
+    let frame: Span | undefined;
+    for (const record of decoded) {
+      records.push(record);
+      if (record.type !== 'entry') continue;
+      frame ??= { first: record.entry.index, last: 0, offset: at, end };
+      frame.last = record.entry.index;
+    }
+    if (frame !== undefined) frames.push(frame);
+    at = end;
+    if (decoded.at(-1)?.type === 'seal') return { records, frames, endBytes: at, isSealed: true, isFresh: false };
   }
 }
 

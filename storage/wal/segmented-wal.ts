@@ -16,6 +16,7 @@ import {
   startSegment,
   successorOf,
 } from './segment.ts';
+import type { Spans } from './spans.ts';
 import type { Wal } from './wal.ts';
 import { WalError } from './wal-error.ts';
 
@@ -48,6 +49,7 @@ export interface WalState {
   readonly snapshot: SnapshotMeta;
   readonly entries: readonly Entry[];
   readonly sealed: readonly SealedSegment[];
+  readonly spans: Spans;
   /** Whether the last segment contains only its head. */
   readonly isFresh: boolean;
 }
@@ -79,6 +81,7 @@ export class SegmentedWal implements Wal {
   readonly #metadata: Uint8Array;
   readonly #tail: LogTail;
   readonly #sealed: SealedSegment[];
+  readonly #spans: Spans;
   #segment: Segment;
   #next: Promise<DiskFile> | undefined;
 
@@ -109,6 +112,7 @@ export class SegmentedWal implements Wal {
     this.#hardState = state.hardState;
     this.#snapshot = state.snapshot;
     this.#sealed = [...state.sealed];
+    this.#spans = state.spans;
     this.#isFresh = state.isFresh;
     this.#tail = new LogTail(state.snapshot.index, state.entries);
     this.#lastIndex = this.#tail.lastIndex;
@@ -125,6 +129,14 @@ export class SegmentedWal implements Wal {
     if (isDeferred) return Promise.resolve();
     this.#tail.add(entries, snapshot);
     return this.#enqueue(kept, { frameBytes: bodyBytes === 0 ? 0 : sizeOfFrame(kept), sync: options.sync });
+  }
+
+  read(from: Index): Promise<readonly Entry[]> {
+    return this.#spans.read(this.#disk, this.#directory, from);
+  }
+
+  bytesBetween(after: number, upTo: number): number {
+    return this.#spans.bytesBetween(after, upTo);
   }
 
   async releaseTo(index: Index): Promise<void> {
@@ -236,14 +248,21 @@ export class SegmentedWal implements Wal {
     if (appends.length === 0) return;
     const waiting = syncsOf(batch);
     const startMs = this.#observer?.clock.nowMs() ?? 0;
+    let offset = this.#segment.endBytes;
     await this.#segment.write(appends, { durable: waiting > 0 });
     if (waiting > 0 && this.#segment.isDurable) this.#observer?.synced(this.#observer.clock.nowMs() - startMs, waiting);
     this.#isFresh = false;
-    for (const { hardState, snapshot, entries = [] } of appends) {
+    for (const { records, frameBytes } of batch) {
+      const { hardState, snapshot, entries = [] } = records;
       if (hardState !== undefined) this.#hardState = hardState;
       if (snapshot !== undefined && snapshot.index >= this.#snapshot.index) this.#snapshot = snapshot;
       const last = entries.at(-1);
-      if (last !== undefined) this.#segment.maxIndex = Math.max(this.#segment.maxIndex, last.index);
+      if (last !== undefined) {
+        this.#segment.maxIndex = Math.max(this.#segment.maxIndex, last.index);
+        const first = last.index - entries.length + 1;
+        this.#spans.add(this.#segment.prologue, { first, last: last.index, offset, end: offset + frameBytes });
+      }
+      offset += frameBytes;
     }
     this.#lastIndex = (batch.at(-1) as Pending).lastIndex;
   }
@@ -301,10 +320,11 @@ export class SegmentedWal implements Wal {
   async #release(index: number): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#closing !== undefined) throw new WalError('CLOSED', 'the log is closed');
-    if (this.#sealed.length === 0) return;
+    if ((this.#sealed[0]?.maxIndex ?? Number.POSITIVE_INFINITY) > index) return;
     await this.#enqueue({}, { frameBytes: 0, sync: true }); // the snapshot marker must be durable first
     const upTo = Math.min(index, this.#snapshot.index);
     for (let oldest = this.#sealed[0]; oldest !== undefined && oldest.maxIndex <= upTo; oldest = this.#sealed[0]) {
+      this.#spans.release(oldest.sequence);
       await this.#disk.remove(join(this.#directory, segmentName(oldest.sequence)));
       await this.#disk.syncDirectory(this.#directory);
       this.#sealed.shift();

@@ -28,6 +28,13 @@ export interface Wal {
     },
     options: { readonly sync: boolean },
   ): Promise<void>;
+  /**
+   * Reads the entry `from`, which must be committed and durable, and those that follow it within about `spanBytes`.
+   * Errors: NOT_FOUND if it is released; CORRUPT.
+   */
+  read(from: Index): Promise<readonly Entry[]>;
+  /** Estimates the size on disk of the entries in (after, upTo] that are not released. */
+  bytesBetween(after: number, upTo: number): number;
   /** Deletes the segments whose entries are all at or below `index`. Its snapshot marker must already be appended. */
   releaseTo(index: Index): Promise<void>;
   close(): Promise<void>;

@@ -43,6 +43,8 @@ class Loop {
       keepChunks: unused,
       install: unused,
       readChunk: unused,
+      readEntries: unused,
+      isBacklogged: () => false,
       onFailure: (error) => assert.fail(String(error)),
     });
     this.driver.start();
@@ -71,7 +73,7 @@ class Loop {
       for (const { index } of entries) this.done.push(`write ${index}`);
       return Promise.resolve();
     };
-    return { append, releaseTo: () => Promise.resolve(), close: () => Promise.resolve() };
+    return { append } as Wal;
   }
 }
 

@@ -11,20 +11,18 @@ async function longestLog(liveBytes: number, entryBytes: number): Promise<{ byte
   let index = 0;
   let released = 0;
   const parts = {
-    raft: { termOf: () => 1, compact: (to: number) => (released = to) },
-    wal: { append: async () => undefined, releaseTo: async () => undefined },
+    raft: { firstIndex: 1, termOf: () => 1, compact: (to: number) => (released = to) },
+    wal: { append: async () => undefined },
     replica: {
       writer: {
         get writtenIndex() {
           return index;
         },
         sync: async () => undefined,
-        size: async () => ({ liveBytes }),
       },
       machine: { size: () => ({ keys: 0, liveBytes, usedBytes: liveBytes }), conf: () => ({}) },
     },
     limits: MEMBER_LIMITS,
-    headroomBytes: () => Number.POSITIVE_INFINITY,
     logBytes: () => Number.POSITIVE_INFINITY,
     onCompacted: () => undefined,
     onFailure: (error: unknown) => assert.fail(String(error)),

@@ -3,6 +3,7 @@ import { strict as assert } from 'node:assert';
 import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { decodeConfChange } from '../../raft/conf-change.ts';
+import { entryBytes } from '../../raft/log.ts';
 import { createRaft } from '../../raft/node.ts';
 import type {
   ConfState,
@@ -109,6 +110,8 @@ export class Member {
       this.unpersisted.push(ready);
       if (!this.stalled) this.persist(1);
       this.#answerSnapshotReads(ready);
+      for (const read of ready.logReads)
+        this.raft?.provideEntries(read, this.entries.filter(({ index }) => index >= read.from).slice(0, 3));
     }
   }
 
@@ -134,12 +137,18 @@ export class Member {
     }
   }
 
-  /** Compacts log and disk up to `index`. */
+  /** Compacts the log up to `index`. The disk keeps `usualBytes` of it for a follower, or 1000 after a snapshot. */
   compact(index: Index, usualBytes = 0): void {
     const { raft } = this;
     if (raft === undefined) return;
-    raft.compact(index, { usualBytes, afterSnapshotBytes: 1000 });
-    const last = (raft.status().firstIndex - 1) as Index;
+    raft.compact(index);
+    let last = index;
+    for (const { after, phase } of raft.logNeeds()) {
+      const needed = this.entries.filter((entry) => entry.index > after && entry.index <= index);
+      const bytes = needed.reduce((sum, entry) => sum + entryBytes(entry), 0);
+      if (bytes <= (phase === 'log' ? usualBytes : 1000) && after < last) last = after;
+    }
+    raft.release(last);
     const kept = this.history.find((applied) => applied.index === last);
     if (kept === undefined || last <= this.marker.index) return;
     this.marker = { index: last, term: kept.term, conf: kept.conf };

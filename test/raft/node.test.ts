@@ -229,7 +229,8 @@ test('an unreadable snapshot is requested again later', () => {
   const hint = { hintIndex: at(0), hintTerm: term(0) };
   raft.step({ type: 'append-response', from: id(2), to: id(1), term: term(2), index: at(4), rejected: false, ...hint });
   settle(raft);
-  raft.compact(at(4), { usualBytes: 0, afterSnapshotBytes: 0 });
+  raft.compact(at(4));
+  raft.release(at(4));
   // A new follower has none of the compacted entries.
   raft.applyConfChange({ transition: 'auto', changes: [{ type: 'add-learner', member: id(3) }], context: EMPTY_BYTES });
   settle(raft);
