@@ -6,6 +6,7 @@ import { ArchiveError } from './archive-error.ts';
 import { type Chain, chainsOf } from './chains.ts';
 import { MIRROR_LIMITS } from './limits.ts';
 import { isSame, keyOf, pagesOf } from './mirror-compare.ts';
+import type { ReplaySpace } from './read/replay-space.ts';
 import { type PastState, stateAt } from './read/restore.ts';
 
 const PREFIX = 'followed-';
@@ -20,13 +21,13 @@ export function copyName(clusterId: bigint, copyId: bigint): string {
 
 /**
  * Returns the recent timeline that shares history with a new copy of the cluster `clusterId`, if any. The id is not
- * proof: it derives from etcd's flags, so it survives a start on empty disks. Errors: ArchiveError.
+ * proof: it derives from etcd's flags, so it survives a start on empty disks. Errors: ArchiveError, DiskError.
  */
 export async function findParent(
   archive: Archive,
-  copy: { readonly store: LocalStore; readonly clusterId: bigint },
+  copy: { readonly store: LocalStore; readonly clusterId: bigint; readonly space: ReplaySpace },
 ): Promise<Timeline | undefined> {
-  const { store, clusterId } = copy;
+  const { store, clusterId, space } = copy;
   const timelines = await archive.timelines();
   // The archive of Keelson's members belongs to them, even if they are the followed store.
   if (timelines.at(-1)?.cluster.startsWith(PREFIX) !== true) return undefined;
@@ -34,7 +35,7 @@ export async function findParent(
   let tried = 0;
   for (const timeline of timelines.toReversed()) {
     const isSameId = timeline.cluster.split('-')[1] === clusterId.toString(16);
-    const past = { archive, timeline, chains: chainsOf(await archive.list(timeline)) };
+    const past = { archive, space, timeline, chains: chainsOf(await archive.list(timeline)) };
     if (past.chains.length === 0) {
       if (isSameId) empty ??= timeline;
       continue;
@@ -48,6 +49,7 @@ export async function findParent(
 /** A timeline with at least one restorable range. */
 interface Past {
   readonly archive: Archive;
+  readonly space: ReplaySpace;
   readonly timeline: Timeline;
   readonly chains: readonly Chain[];
 }
@@ -63,10 +65,13 @@ async function hasCommonStart(copy: LocalStore, past: Past): Promise<boolean> {
   const archived = await stateFrom(past, oldest);
   // A damaged archive needs a new base more than anything, and the id is the only evidence left.
   if (archived === undefined) return true;
+  return sharesOldest(copy, archived, oldest).finally(() => archived.backend.close());
+}
+
+async function sharesOldest(copy: LocalStore, archived: PastState, oldest: number): Promise<boolean> {
   // After a rollback to before the timeline's first base, only the history in that base is evidence.
-  const row =
-    oldest < archived.machine.revision && (await archived.backend.get('revision', encodeRevisionKey(oldest, 0, false)));
-  const first = row ? decodeKeyValue(row) : undefined;
+  const [row] = await archived.backend.getMany('revision', [encodeRevisionKey(oldest, 0, false)]);
+  const first = row && oldest < archived.machine.revision ? decodeKeyValue(row) : undefined;
   if (first !== undefined && isSame(first, await keyOf(copy, first.key))) return true;
   let balance = 0;
   for await (const own of keysOf(copy)) {
@@ -86,16 +91,20 @@ async function descendsFrom(copy: LocalStore, past: Past): Promise<boolean> {
     if (modRevision <= endOf(past)) newest = Math.max(newest, modRevision);
   const archived = newest === 0 ? undefined : await stateFrom(past, newest);
   if (archived === undefined) return false;
-  for await (const own of keysOf(copy))
-    if (own.modRevision <= newest && !isSame(own, await keyOf(archived, own.key))) return false;
-  return true;
+  try {
+    for await (const own of keysOf(copy))
+      if (own.modRevision <= newest && !isSame(own, await keyOf(archived, own.key))) return false;
+    return true;
+  } finally {
+    await archived.backend.close();
+  }
 }
 
 /** Returns the first restorable state at or after a revision, or undefined if its objects are unusable. */
-async function stateFrom({ archive, timeline, chains }: Past, least: number): Promise<PastState | undefined> {
+async function stateFrom({ archive, space, timeline, chains }: Past, least: number): Promise<PastState | undefined> {
   const revision = Math.max(least, chains.find(({ end }) => end.revision >= least)?.start.revision ?? 0);
   try {
-    return await stateAt(archive, { type: 'revision', revision }, timeline.number);
+    return await stateAt(archive, { type: 'revision', revision }, { timeline: timeline.number, space });
   } catch (error) {
     if (error instanceof ArchiveError && error.code !== 'UNAVAILABLE') return undefined;
     throw error;

@@ -69,6 +69,7 @@ export function pastRequests(services: PastServices): (exchange: Exchange, opera
       for (const signal of signals) signal.removeEventListener('abort', end);
       cancel();
       limiter.leaveArchive(ending.signal);
+      end(); // deletes what was loaded from the archive
       leave();
     }
   };

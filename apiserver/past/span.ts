@@ -42,7 +42,7 @@ export interface ArchivedSpan extends Pick<Span, 'from' | 'to'> {
   readonly toMs: number;
   /** Set if the store does not continue this span's timeline. */
   readonly isOfOtherTimeline?: boolean;
-  /** Loads it into memory. Errors: Error whose message has no credentials. */
+  /** Loads it, and keeps it until the signal aborts. Errors: Error whose message has no credentials. */
   open(signal: AbortSignal): Promise<Span>;
 }
 

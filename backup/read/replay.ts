@@ -4,12 +4,13 @@ import { type MemoryPlan, planMemory } from '../../io/memory-plan.ts';
 import { applyAlone } from '../../member/apply/entry-values.ts';
 import { assertIndexFits } from '../../member/memory-shares.ts';
 import { decodeStateHashRow } from '../../proto/gen/command.ts';
+import type { RangeRequest } from '../../proto/gen/etcd.ts';
 import type { Entry } from '../../raft/types.ts';
-import type { Backend } from '../../storage/backend/backend.ts';
 import type { EntryWrites, Machine, RevisionPair } from '../../storage/machine/machine.ts';
 import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { appliedRow, META, readApplied, stateHashRow } from '../../storage/machine/rows.ts';
 import { StateHash } from '../../storage/machine/state-hash.ts';
+import type { RangeResult } from '../../storage/mvcc/range.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { type Archive, collect, type Timeline } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
@@ -19,13 +20,14 @@ import { type Base, pointText, type Segment } from '../format/names.ts';
 import { decodeRecord, decodeRows, isSameState, MARK_FIELDS, type Mark, markOf } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 import type { Pieces } from '../object-store.ts';
+import type { ReplayBackend } from './replay-space.ts';
 import { RowState, started } from './row-state.ts';
 
 export interface ReplayOptions {
   readonly archive: Archive;
   readonly timeline: Timeline;
   /** Receives the revisions of the base and of every replayed entry. */
-  readonly backend: Backend;
+  readonly backend: ReplayBackend;
   /**
    * Recomputes the state hash for every entry. Otherwise only the first entry of each chunk is hashed, which proves
    * that the chunk continues the history so far; the envelope protects the rest.
@@ -35,8 +37,6 @@ export interface ReplayOptions {
   readonly memoryLimitBytes?: number | undefined;
   /** Called with the stored size of each piece that was processed. */
   readonly onBytes?: ((sizeBytes: number) => void) | undefined;
-  /** Called with the size of each chunk before it is used. An error ends the replay. */
-  readonly onChunk?: ((sizeBytes: number) => void) | undefined;
 }
 
 /** Ends a replay early. */
@@ -77,18 +77,17 @@ export class Replay {
     this.#hash.restore(decodeStateHashRow(state.meta(META.stateHash) ?? EMPTY_BYTES));
   }
 
-  get backend(): Backend {
+  get backend(): ReplayBackend {
     return this.#options.backend;
   }
 
   /** Loads a base. Errors: ArchiveError, DiskError. */
   static async from({ name }: Base, options: ReplayOptions): Promise<Replay> {
-    const { archive, timeline, backend, onBytes, onChunk } = options;
+    const { archive, timeline, backend, onBytes } = options;
     const state = new RowState(backend);
     let mark: Mark | undefined;
     try {
       for await (const chunk of archive.read(timeline, name, count(archive.store.get(name), onBytes))) {
-        onChunk?.(chunk.length);
         if (mark === undefined) mark = decodeRecord(name, chunk, MARK_FIELDS);
         else state.add(decodeRows(name, chunk));
         await state.drain();
@@ -163,9 +162,8 @@ export class Replay {
   }
 
   async #applySegment({ name }: Segment, [, ...chunks]: readonly Buffer[], stop: Stop): Promise<boolean> {
-    const { hashesAll = false, onChunk } = this.#options;
+    const { hashesAll = false } = this.#options;
     for (const chunk of chunks) {
-      onChunk?.(chunk.length);
       let isLinked = false;
       for (let at = 0; at < chunk.length; at = entryEnd(chunk, at)) {
         const next = readMark(chunk, at);
@@ -217,6 +215,14 @@ export class Replay {
 
   #diverged(name: string, expected: string): ArchiveError {
     return new ArchiveError('DIVERGED', `replaying ${name} after ${pointText(this.mark)} does not give ${expected}`);
+  }
+
+  /** Reads a range at `mark`. Errors: those of `machine` and `values`; StoreError. */
+  async range(request: RangeRequest): Promise<RangeResult> {
+    let plan = (await this.machine()).range(request);
+    while (plan.type === 'fetch') plan = plan.finish(await this.values(plan.revisions));
+    if (plan.type === 'error') throw plan.error;
+    return plan;
   }
 
   /** Returns the values that the machine lacks. A replay deletes no rows, so they all exist. Errors: ArchiveError DIVERGED. */

@@ -1,8 +1,6 @@
-import { assert } from '../../base/assert.ts';
 import { compareBytes, EMPTY_BYTES, utf8Bytes } from '../../base/bytes.ts';
 import type { LocalStore } from '../../member/clients/planned-reads.ts';
-import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
-import { MemoryBackends } from '../../storage/backend/memory.ts';
+import type { BackendOp } from '../../storage/backend/backend.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { compactRow, META } from '../../storage/machine/rows.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
@@ -12,37 +10,43 @@ import type { Base, Point, Segment } from '../format/names.ts';
 import { REPAIR_ADVICE } from '../split.ts';
 import { latestText, type Plan, planRestore, type Target } from './plan.ts';
 import { Replay, type ReplayOptions, type Stop } from './replay.ts';
+import { IN_MEMORY, type ReplayBackend, type ReplaySpace } from './replay-space.ts';
 
 /** Called as work proceeds. The total is an estimate. */
 export type OnProgress = (doneBytes: number, totalBytes: number) => void;
 
 /** The store as it was at a point of the archive. */
 export interface PastState extends LocalStore {
-  /** Answers ranges, leases and users. It holds the current values; older ones are in `backend`. */
+  /** Answers ranges, leases and users. The values that it does not cache are in `backend`. */
   readonly machine: Machine;
-  readonly backend: Backend;
+  /** The caller closes it, unless it is in memory. */
+  readonly backend: ReplayBackend;
   readonly point: Point;
 }
 
-/** Returns the store's state at a time or revision, in memory. Errors: ArchiveError. */
-export async function stateAt(archive: Archive, target: Target, timeline?: number): Promise<PastState> {
+/** Returns the store's state at a time or revision. Errors: ArchiveError, DiskError. */
+export async function stateAt(
+  archive: Archive,
+  target: Target,
+  { timeline, space = IN_MEMORY }: { readonly timeline?: number | undefined; readonly space?: ReplaySpace } = {},
+): Promise<PastState> {
   const plan = await planRestore(archive, target, timeline);
   return fromAnyBase(plan, async (base) => {
-    const backend = await memoryBackend();
-    const replay = await replayTo(plan, base, { archive, backend });
-    await backend.write(replay.state.otherRows());
-    const machine = await replay.machine();
-    const range: LocalStore['range'] = async (request) => {
-      const found = machine.range(request);
-      assert(found.type === 'ready', 'only the current values of a past state are read');
-      return found;
-    };
-    return { machine, range, backend, point: replay.mark };
+    const backend = await space.open(bytesToRead(plan, base));
+    try {
+      const replay = await replayTo(plan, base, { archive, backend, memoryLimitBytes: space.memoryLimitBytes });
+      await backend.write(replay.state.otherRows());
+      return {
+        machine: await replay.machine(),
+        range: (request) => replay.range(request),
+        backend,
+        point: replay.mark,
+      };
+    } catch (error) {
+      await backend.close();
+      throw error;
+    }
   });
-}
-
-export function memoryBackend(): Promise<Backend> {
-  return new MemoryBackends({ isVolatile: true }).open('archive');
 }
 
 /** A base that cannot be loaded. */
@@ -67,10 +71,10 @@ export async function fromAnyBase<T>(
   throw new ArchiveError('DAMAGED', `${failures.join('; ')}; no earlier base leads to this point`);
 }
 
-export interface RestoreOptions extends Pick<ReplayOptions, 'memoryLimitBytes' | 'onChunk'> {
+export interface RestoreOptions extends Pick<ReplayOptions, 'memoryLimitBytes'> {
   readonly archive: Archive;
   /** The backend of a new member, or an empty one. */
-  readonly backend: Backend;
+  readonly backend: ReplayBackend;
   /** The revision that the restored store starts at, with all earlier ones compacted; undefined keeps the history. */
   readonly raiseTo: number | undefined;
   readonly dropAuth: boolean;

@@ -1,12 +1,13 @@
 import type { MemoryPlan } from '../../io/memory-plan.ts';
 import { assertIndexFits } from '../../member/memory-shares.ts';
 import { forEachRow } from '../../member/start/restore-machine.ts';
-import type { Backend, BackendOp, Keyspace } from '../../storage/backend/backend.ts';
+import type { BackendOp, Keyspace } from '../../storage/backend/backend.ts';
 import { type Machine, RESTORE_ORDER } from '../../storage/machine/machine.ts';
 import { indexBytesOf } from '../../storage/machine/memory-size.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
 import type { Row } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
+import type { ReplayBackend } from './replay-space.ts';
 
 /**
  * A store as its rows, without an index of keys. Revisions only ever grow at the end, so they stream to a backend. The
@@ -15,14 +16,14 @@ import { ARCHIVE_LIMITS } from '../limits.ts';
 export class RowState {
   /** The keys of revisions without a value, each of which records a raise of the revision. */
   readonly raises: Uint8Array[] = [];
-  readonly #backend: Backend;
+  readonly #backend: ReplayBackend;
   readonly #others = new Map<string, Row>();
   #pending: BackendOp[] = [];
   #pendingBytes = 0;
   #writing: Promise<void> = Promise.resolve();
 
   /** The backend must have no revisions. */
-  constructor(backend: Backend) {
+  constructor(backend: ReplayBackend) {
     this.#backend = backend;
   }
 

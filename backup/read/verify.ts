@@ -1,7 +1,5 @@
 import { crc32 } from '../../base/crc32.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import type { Backend, BackendStore } from '../../storage/backend/backend.ts';
-import { MemoryBackends } from '../../storage/backend/memory.ts';
 import type { Archive, Listing, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { type Chain, chainsOf, headOf } from '../chains.ts';
@@ -9,6 +7,7 @@ import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
 import { isSplit } from '../split.ts';
 import { listArchive, listedProblems } from './plan.ts';
 import { Replay } from './replay.ts';
+import { IN_MEMORY, type ReplayBackend, type ReplaySpace } from './replay-space.ts';
 import type { OnProgress } from './restore.ts';
 
 /** The values that are in memory at a time. */
@@ -29,14 +28,8 @@ export interface VerifyOptions {
   /** The result of `listArchive`, if the caller has it. */
   readonly listings?: readonly Listing[];
   readonly onProgress?: OnProgress | undefined;
-  /** Where the replayed stores go, for an archive that is too large for memory. It holds two at a time. */
-  readonly scratch?: Scratch;
-}
-
-interface Scratch {
-  readonly backends: BackendStore;
-  readonly directory: string;
-  readonly memoryLimitBytes: number;
+  /** Where the replayed stores go. It holds two at a time. */
+  readonly space?: ReplaySpace;
 }
 
 /**
@@ -62,7 +55,7 @@ async function verifyListed(archive: Archive, all: readonly Listing[], options: 
   const objects = listings.flatMap(({ bases, segments }) => [...bases, ...segments]);
   const totalBytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   let doneBytes = 0;
-  const verifier = new Verifier(archive, options.scratch, (sizeBytes) => {
+  const verifier = new Verifier(archive, options.space ?? IN_MEMORY, (sizeBytes) => {
     doneBytes += sizeBytes;
     options.onProgress?.(doneBytes, totalBytes);
   });
@@ -83,14 +76,12 @@ class Verifier {
   agreedHashes = 0;
   readonly #archive: Archive;
   readonly #onBytes: (sizeBytes: number) => void;
-  readonly #scratch: Omit<Scratch, 'memoryLimitBytes'> & Partial<Scratch>;
-  /** The paths of the open backends. */
-  readonly #paths = new Map<Backend, string>();
-  #opened = 0;
+  readonly #space: ReplaySpace;
+  readonly #open = new Set<ReplayBackend>();
 
-  constructor(archive: Archive, scratch: Scratch | undefined, onBytes: (sizeBytes: number) => void) {
+  constructor(archive: Archive, space: ReplaySpace, onBytes: (sizeBytes: number) => void) {
     this.#archive = archive;
-    this.#scratch = scratch ?? { backends: new MemoryBackends({ isVolatile: true }), directory: 'archive' };
+    this.#space = space;
     this.#onBytes = onBytes;
   }
 
@@ -111,11 +102,10 @@ class Verifier {
 
   /** Deletes the stores of all other replays. */
   async discardAllBut(kept: Replay | undefined): Promise<void> {
-    for (const [backend, path] of this.#paths) {
+    for (const backend of this.#open) {
       if (backend === kept?.backend) continue;
-      this.#paths.delete(backend);
+      this.#open.delete(backend);
       await backend.close();
-      await this.#scratch.backends.remove(path);
     }
   }
 
@@ -147,10 +137,9 @@ class Verifier {
   /** Loads a base as a member would, and compares it with the result of the replay that led to it. */
   async #load(timeline: Timeline, base: Base, replayed: Replay | undefined): Promise<Replay> {
     const options = { archive: this.#archive, timeline, onBytes: this.#onBytes, hashesAll: true };
-    const { backends, directory, memoryLimitBytes } = this.#scratch;
-    const path = `${directory}/${++this.#opened}`;
-    const backend = await backends.open(path);
-    this.#paths.set(backend, path);
+    const { memoryLimitBytes } = this.#space;
+    const backend = await this.#space.open(base.sizeBytes);
+    this.#open.add(backend);
     const loaded = await Replay.from(base, { ...options, backend, memoryLimitBytes });
     const content = await contentOf(loaded);
     this.bases++;
@@ -177,9 +166,7 @@ async function contentOf(replay: Replay): Promise<string> {
   const machine = await replay.machine();
   let keys = 0;
   for (let key = '\0'; ; ) {
-    let page = machine.range({ ...EMPTY_RANGE_REQUEST, key, rangeEnd: '\0', limit: PAGE_KEYS });
-    while (page.type === 'fetch') page = page.finish(await replay.values(page.revisions));
-    if (page.type === 'error') throw page.error;
+    const page = await replay.range({ ...EMPTY_RANGE_REQUEST, key, rangeEnd: '\0', limit: PAGE_KEYS });
     keys = page.kvs.reduce((checksum, kv) => crc32(kv, checksum), keys);
     const last = page.kvs.at(-1);
     if (last === undefined) break;

@@ -34,7 +34,7 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
       `${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.map(printable).join('\n')}\n`,
     );
   checkDirectory('temp-dir', settings.directory);
-  const scratch = openScratch(settings.directory);
+  const scratch = await openScratch(settings.directory);
   const components = new Components();
   try {
     const copy = await withArchive(settings.archive, (archive) => attempt(archive, settings, scratch.path));
@@ -52,7 +52,7 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
     return report.isFailure === true ? EXIT.failure : EXIT.ok;
   } finally {
     await components.stop();
-    scratch.remove();
+    await scratch.remove();
   }
 }
 

@@ -15,6 +15,7 @@ import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
+import { replaySpace } from '../../server/archive/replay-space.ts';
 import { restoreIo } from '../../server/archive/snapshot-restore.ts';
 import type { Logger } from '../../server/process/log.ts';
 import type { FollowSettings } from '../flags/follow-options.ts';
@@ -81,7 +82,8 @@ async function recordOrigin(member: Member, { settings, archive, clusterId }: Co
   const newest = (await archive.timelines()).at(-1);
   if (newest === undefined) return;
   const isAccepted = settings.afterTimeline === newest.number;
-  const parent = isAccepted ? newest : await findParent(archive, { store: storeOf(member), clusterId });
+  const copy = { store: storeOf(member), clusterId, space: replaySpace(settings.dataDir) };
+  const parent = isAccepted ? newest : await findParent(archive, copy);
   if (parent === undefined)
     throw new UsageError(
       `the store at the endpoints (cluster ${clusterId.toString(16)}, revision ${member.machine.revision}) shares no history with the archive: give it its own --backup-url, or make it the latest backup with --after-timeline ${newest.number}`,

@@ -1,4 +1,3 @@
-import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
@@ -13,6 +12,7 @@ import { archiveIn } from '../../server/master/settings/archive.ts';
 import { pathsOf, requireRecord } from '../../server/master/state/directory.ts';
 import { readCopy } from '../../server/master/state/settings/copy.ts';
 import { type ClusterSettings, textIn } from '../../server/master/state/settings/values.ts';
+import { scratchParent } from '../../server/process/scratch.ts';
 import { DRILL_FLAGS } from './drill-flags.ts';
 
 export interface DrillSettings extends DrillOptions {
@@ -29,7 +29,7 @@ export function drillSettings(given: Given, nowMs: number): DrillSettings {
     archive: flags.has('data-dir') ? archiveOf(given, cluster) : requiredArchive(flags),
     target: restorePoint(flags.get('at'), nowMs, '--at'),
     timeline: flags.get('timeline'),
-    directory: resolve(flags.given('temp-dir') ?? tmpdir()),
+    directory: resolve(flags.given('temp-dir') ?? scratchParent()),
     keeps: flags.get('keep'),
     cluster,
     given: {

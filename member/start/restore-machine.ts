@@ -89,7 +89,7 @@ function takeCheckpoint(restore: MachineRestore, backend: Backend, { of, blocks,
 
 /** Calls `visit` for every row of a keyspace, in order. The backend must not be written meanwhile. */
 export async function forEachRow(
-  backend: Backend,
+  backend: Pick<Backend, 'view'>,
   space: Keyspace,
   visit: (key: Uint8Array, value: Uint8Array) => void,
 ): Promise<void> {
@@ -97,7 +97,7 @@ export async function forEachRow(
 }
 
 async function* livePieces(
-  backend: Backend,
+  backend: Pick<Backend, 'view'>,
   space: Keyspace,
   from?: Uint8Array,
 ): AsyncGenerator<readonly BackendRow[], void> {

@@ -26,7 +26,7 @@ export interface BackendValues {
 }
 
 /** Finds the current row of each key. Keys are kept in memory, values are not. Errors: DiskError; those of `assertIndexFits`. */
-export async function indexValues(backend: Backend): Promise<BackendValues> {
+export async function indexValues(backend: Pick<Backend, 'view' | 'getMany'>): Promise<BackendValues> {
   const rows = new Map<string, string>();
   const plan = planMemory(memoryLimitBytes());
   let revision = 0;

@@ -4,13 +4,14 @@ import { chainsOf, type Objects } from '../../backup/chains.ts';
 import { type Point, pointText } from '../../backup/format/names.ts';
 import type { StoredObject } from '../../backup/object-store.ts';
 import { isDisordered, listArchive, listedNotes, listedProblems } from '../../backup/read/plan.ts';
+import { verifyArchive } from '../../backup/read/verify.ts';
 import { planRepairs } from '../../backup/repair/plan.ts';
 import { isSplit } from '../../backup/split.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { progressOf, TERMINAL, whileWaiting } from '../archive/progress.ts';
+import { replaySpace } from '../archive/replay-space.ts';
 import { departureData, describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
-import { verifyWithinMemory } from './verify.ts';
 
 /** The result of a command, for `-o json` and as text. */
 export interface Report {
@@ -83,7 +84,12 @@ export function rangeLines(objects: Omit<Objects, 'gaps'>): readonly string[] {
 
 export async function verifyReport(archive: Archive, timeline: number | undefined, host = TERMINAL): Promise<Report> {
   const listings = await whileWaiting('Listing the archive', listArchive(archive), host);
-  const verified = await verifyWithinMemory(archive, { timeline, listings, onProgress: progressOf('Verifying', host) });
+  const verified = await verifyArchive(archive, {
+    timeline,
+    listings,
+    space: replaySpace(),
+    onProgress: progressOf('Verifying', host),
+  });
   const { latest, bases, entries, agreedHashes } = verified;
   const chosen = listings.filter((listing) => timeline === undefined || listing.timeline.number === timeline);
   // A replay can succeed by following one history throughout.

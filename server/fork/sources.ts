@@ -8,25 +8,23 @@ import {
 } from '../../apiserver/store-check/stored-resources.ts';
 import { type Files, newestFiles } from '../../backup/files.ts';
 import { planRestore } from '../../backup/read/plan.ts';
-import { fromAnyBase, memoryBackend, restoreInto } from '../../backup/read/restore.ts';
-import { sizeText } from '../../base/size-text.ts';
+import { bytesToRead, fromAnyBase, restoreInto } from '../../backup/read/restore.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
 import { BACKUP_VERIFY_FLAGS } from '../../config/backup-flags.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { FORK_SOURCE_FLAGS } from '../../config/fork-flags.ts';
-import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
-import { planMemory } from '../../io/memory-plan.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
-import { memoryLimitBytes } from '../../io/node/memory.ts';
 import { type KubeContext, KubeconfigError, loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import { type BackendValues, indexValues } from '../archive/current-values.ts';
 import { withArchive } from '../archive/open.ts';
+import { replaySpace } from '../archive/replay-space.ts';
 import { findStorage } from '../backup/drill-objects.ts';
 import { type ForkImage, ImageBuilder } from './image.ts';
 import { readRunningCluster } from './running-cluster.ts';
@@ -44,7 +42,7 @@ const SOURCES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Reads the source that `FORK_SOURCE_FLAGS` name, and writes nothing. `local` has the prefix and keys for a
+ * Reads the source that `FORK_SOURCE_FLAGS` name, and changes nothing. `local` has the prefix and keys for a
  * snapshot, unless flags name others. Errors: UsageError, ExitError, ArchiveError.
  */
 export async function readFork(given: Given, local: Partial<CheckOptions> = {}): Promise<ForkImage> {
@@ -90,7 +88,6 @@ function readContext(flags: SourceFlags): KubeContext {
   }
 }
 
-/** Restores into memory, so that the source's data never reaches a disk. */
 function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
   const flags = parseFlags(FORK_SOURCE_FLAGS, given);
   const target = restorePoint(flags.get('at'), Date.now(), '--at');
@@ -98,35 +95,18 @@ function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
   return withArchive(settings, async (archive) => {
     const plan = await planRestore(archive, target, flags.get('timeline'));
     const files = await newestFiles(archive, plan.listing.timeline);
-    const values = await fromAnyBase(plan, async (base) => {
-      const backend = await memoryBackend();
-      await restoreInto(plan, base, {
-        archive,
-        backend,
-        raiseTo: undefined,
-        dropAuth: true,
-        onChunk: memoryMeter(),
-        memoryLimitBytes: memoryLimitBytes(),
-      });
-      return indexValues(backend);
-    });
+    const { open, memoryLimitBytes } = replaySpace();
     builder.gaps.push(...plan.warnings);
-    await readStore(values, builder, { flags, files });
+    await fromAnyBase(plan, async (base) => {
+      const backend = await open(bytesToRead(plan, base));
+      try {
+        await restoreInto(plan, base, { archive, backend, raiseTo: undefined, dropAuth: true, memoryLimitBytes });
+        await readStore(await indexValues(backend), builder, { flags, files });
+      } finally {
+        await backend.close();
+      }
+    });
   });
-}
-
-/** Returns a function that counts bytes, and throws before they exhaust the process's memory. */
-function memoryMeter(): (bytes: number) => void {
-  const { limitBytes, stateBytes } = planMemory(memoryLimitBytes());
-  let usedBytes = 0;
-  return (bytes) => {
-    usedBytes += bytes;
-    if (usedBytes <= stateBytes) return;
-    throw new ExitError(
-      EXIT.failure,
-      `a fork reads the archived store into memory, and it needs more than the ${sizeText(stateBytes)} that the memory limit of ${sizeText(limitBytes)} leaves for it. Raise the limit, or fork the running cluster`,
-    );
-  };
 }
 
 /** Adds the objects of a store. The keys outside their prefix, which include those of masters, are not copied. */

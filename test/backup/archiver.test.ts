@@ -8,7 +8,8 @@ import { type ArchiverLimits, CLOCK_LIMITS } from '../../backup/limits.ts';
 import type { Pieces, StoredObject } from '../../backup/object-store.ts';
 import { planPruning, prune } from '../../backup/prune.ts';
 import { listArchive, planRestore } from '../../backup/read/plan.ts';
-import { fromAnyBase, memoryBackend, restoreInto, stateAt } from '../../backup/read/restore.ts';
+import { memoryBackend } from '../../backup/read/replay-space.ts';
+import { fromAnyBase, restoreInto, stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
@@ -86,7 +87,7 @@ function follow(t: TestContext, cluster: RealCluster, store: MemoryStore, limits
 }
 
 const latest = async (store: MemoryStore, timeline?: number): Promise<string> =>
-  keysOf((await stateAt(archiveOn(store), { type: 'latest' }, timeline)).machine);
+  keysOf((await stateAt(archiveOn(store), { type: 'latest' }, { timeline })).machine);
 
 test('an outage leaves no gap while the tail suffices; then memory stays bounded and a base follows', async (t) => {
   const store = new FlakyStore();

@@ -8,7 +8,8 @@ import { encodeRecord, markOf } from '../../backup/format/records.ts';
 import { ARCHIVER_LIMITS } from '../../backup/limits.ts';
 import type { Pieces } from '../../backup/object-store.ts';
 import type { Target } from '../../backup/read/plan.ts';
-import { memoryBackend, stateAt } from '../../backup/read/restore.ts';
+import { memoryBackend } from '../../backup/read/replay-space.ts';
+import { stateAt } from '../../backup/read/restore.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { baseChunks } from '../../backup/write/member-state.ts';
 import { Tail } from '../../backup/write/tail.ts';
@@ -166,7 +167,7 @@ async function generate(seed: number) {
 }
 
 const keysAt = async (archive: Archive, target: Target, timeline?: number): Promise<string> =>
-  keysOf((await stateAt(archive, target, timeline)).machine);
+  keysOf((await stateAt(archive, target, { timeline })).machine);
 
 const verified = async (archive: Archive): Promise<string> => (await verifyReport(archive, undefined)).lines.join('\n');
 

@@ -5,6 +5,7 @@ import { Mirror } from '../../backup/mirror.ts';
 import { compareWithStore } from '../../backup/mirror-compare.ts';
 import { copyName, findParent } from '../../backup/mirror-lineage.ts';
 import { MirrorSource } from '../../backup/mirror-source.ts';
+import { IN_MEMORY } from '../../backup/read/replay-space.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { sleep } from '../../io/timers.ts';
@@ -64,7 +65,7 @@ test('a store that was rolled back to before the first base is recognized, and a
   await until(() => archiver.status().revision === 4);
   await archiver.close();
   const find = (cluster: typeof original) =>
-    findParent(archive, { store: storeOf(cluster.member('m1')), clusterId: 1n });
+    findParent(archive, { store: storeOf(cluster.member('m1')), clusterId: 1n, space: IN_MEMORY });
   assert.deepEqual([(await find(rolledBack))?.number, await find(stranger)], [1, undefined]);
 });
 

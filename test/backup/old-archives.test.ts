@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseSegment } from '../../backup/format/names.ts';
 import { planRestore } from '../../backup/read/plan.ts';
-import { fromAnyBase, memoryBackend, restoreInto, stateAt } from '../../backup/read/restore.ts';
+import { memoryBackend } from '../../backup/read/replay-space.ts';
+import { fromAnyBase, restoreInto, stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { restoreMachine } from '../../member/start/restore-machine.ts';
-import { MemoryBackends } from '../../storage/backend/memory.ts';
 import { archiveOn, fixtureKeys, fixtureStore, keysOf } from './kit.ts';
 
 const STATES = ['', 'a=1', 'a=1 b=1', 'a=1 b=1 leased=x', 'a=2 leased=x', 'a=2 c=3 leased=x', 'a=4 c=3 leased=x'];
@@ -45,7 +45,7 @@ for (const kind of [1, 2, 3].flatMap((format) => [`format-${format}-plain`, `for
   test(`${kind}: verify gives the same result without cached values, or names the limit if the index does not fit`, async () => {
     const archive = archiveOn(fixtureStore(kind), keys);
     const verify = (memoryLimitBytes: number) =>
-      verifyArchive(archive, { scratch: { backends: new MemoryBackends(), directory: 'scratch', memoryLimitBytes } });
+      verifyArchive(archive, { space: { open: memoryBackend, memoryLimitBytes } });
     assert.deepEqual(await verify(6000), await verifyArchive(archive));
     await assert.rejects(verify(300), /the index of .* the memory limit of 300 B.* The data is unchanged/);
   });

@@ -67,7 +67,7 @@ async function story(t: TestContext) {
     archived: (keys: string, timeline: number) =>
       until(`${keys} in timeline ${timeline}`, async () => {
         const [latest, own] = await Promise.all(
-          [undefined, timeline].map((n) => stateAt(archive, { type: 'latest' }, n)),
+          [undefined, timeline].map((n) => stateAt(archive, { type: 'latest' }, { timeline: n })),
         );
         return [latest, own].every((state) => state !== undefined && keysOf(state.machine) === keys);
       }),
@@ -134,7 +134,7 @@ test('backup follow starts a new timeline whenever its copy does not continue th
   assert.equal(await follower.stop(), 0);
 
   await archived('a=1 e=3 f=1', 5);
-  assert.equal(keysOf((await stateAt(archive, { type: 'latest' }, 1)).machine), 'a=1 b=1');
+  assert.equal(keysOf((await stateAt(archive, { type: 'latest' }, { timeline: 1 })).machine), 'a=1 b=1');
   assert.deepEqual((await verifyArchive(archive)).problems, []);
 });
 

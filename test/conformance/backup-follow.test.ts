@@ -61,7 +61,7 @@ test('backup follow gives a real etcd an archive in which every revision equals 
   follower = start(process.execPath, args);
   const last = await archived();
   for (let revision = first; revision <= last; revision++) {
-    const { machine } = await stateAt(archive, { type: 'revision', revision }, 1);
+    const { machine } = await stateAt(archive, { type: 'revision', revision }, { timeline: 1 });
     const restored = machine.range(ALL);
     assert.ok(restored.type === 'ready');
     const { kvs } = await kv.range({ ...ALL, revision });

@@ -13,7 +13,8 @@ import {
   type StoredObject,
 } from '../../../backup/object-store.ts';
 import { planRestore } from '../../../backup/read/plan.ts';
-import { fromAnyBase, memoryBackend, restoreInto } from '../../../backup/read/restore.ts';
+import { memoryBackend } from '../../../backup/read/replay-space.ts';
+import { fromAnyBase, restoreInto } from '../../../backup/read/restore.ts';
 import { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import { Archiver } from '../../../backup/write/archiver.ts';
 import { assert } from '../../../base/assert.ts';
