@@ -120,6 +120,13 @@ export const S3_LIMITS = {
   /** A member soon starts over, so it makes few attempts. A command makes more, once the server has responded. */
   attempts: 4,
   commandAttempts: 9,
+  /** A later request of an upload in parts is repeated for this long, because its failure loses the earlier parts. */
+  patienceMs: 300_000,
+  patientRetry: { firstMs: 1000, longestMs: 15_000 },
+  /** If an upload is gone at its completion, its object is awaited for as long as the upload took, but at least this. */
+  leastAppearMs: 20_000,
+  /** The least pause after 429. R2 allows one write of a key in each second. */
+  throttledMs: 1000,
   /** Keys per page of a listing, which is S3's maximum. */
   pageKeys: 1000,
   /** A listing fails after this many consecutive pages without a key. Deleted versions cause such pages. */

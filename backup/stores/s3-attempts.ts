@@ -3,7 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
-import { isTemporary } from './s3-error.ts';
+import { isTemporary, S3Error } from './s3-error.ts';
 
 export const TOO_SLOW = 'the server did not respond in time';
 
@@ -48,6 +48,9 @@ export function runAttempts<T>(send: (attempt: Attempt) => Promise<T>, options: 
       reject(error);
     };
     const onClose = (): void => fail(new ArchiveError('UNAVAILABLE', 'the archive is closed'));
+    const pauseMs = (error: unknown): number =>
+      (error instanceof S3Error && error.status === 429 ? S3_LIMITS.throttledMs : 0) +
+      S3_LIMITS.firstRetryMs * 2 ** count * random.unit();
     const start = (): void => {
       const signal = new Cancellation();
       const number = ++count;
@@ -69,7 +72,7 @@ export function runAttempts<T>(send: (attempt: Attempt) => Promise<T>, options: 
         (error: unknown) => {
           if (!running.delete(signal)) return;
           if (!isTemporary(error)) fail(error);
-          else if (isRepeated()) cancelPause = clock.after(S3_LIMITS.firstRetryMs * 2 ** count * random.unit(), start);
+          else if (isRepeated()) cancelPause = clock.after(pauseMs(error), start);
           else if (running.size === 0 && cancelPause === undefined) fail(error);
         },
       );

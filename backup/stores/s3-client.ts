@@ -2,17 +2,19 @@ import { createHash, getFips } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { XmlElement } from '@rgrove/parse-xml';
 import { AwsV4Signer } from 'aws4fetch';
+import { Backoff } from '../../base/backoff.ts';
 import { Cancellation } from '../../base/cancel.ts';
 import { messageOf } from '../../base/error-message.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import { readBody } from '../../net/http-response.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { RequestCounts } from '../object-store.ts';
 import { type Attempt, runAttempts } from './s3-attempts.ts';
 import { S3CredentialSource } from './s3-credentials.ts';
-import { type Failed, S3Error } from './s3-error.ts';
+import { type Failed, isTemporary, S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { S3Transport, slicesOf } from './s3-transport.ts';
 import { parseDocument } from './s3-xml.ts';
@@ -28,6 +30,8 @@ export interface S3Request {
   readonly isExclusive?: boolean;
   /** How long the server may be silent, if that is longer than usual. */
   readonly idleMs?: number;
+  /** Outlasts an outage of the server or of the credentials, for `patienceMs`. */
+  readonly isPatient?: boolean;
 }
 
 export interface S3Result {
@@ -77,7 +81,28 @@ export class S3Client {
   }
 
   /** Returns the content of a successful response. Errors: ArchiveError. */
-  call(request: S3Request): Promise<S3Result> {
+  async call(request: S3Request): Promise<S3Result> {
+    const backoff = new Backoff(S3_LIMITS.patientRetry);
+    let untilMs: number | undefined;
+    for (;;) {
+      try {
+        return await this.#call(request);
+      } catch (error) {
+        untilMs ??= this.#io.clock.nowMs() + S3_LIMITS.patienceMs;
+        if (request.isPatient !== true || !mayPass(error) || !(await this.pause(backoff, untilMs))) throw error;
+      }
+    }
+  }
+
+  /** Waits before a further attempt. Returns false instead if the time is over, or if the client is closed. */
+  async pause(backoff: Backoff, untilMs: number): Promise<boolean> {
+    const { clock } = this.#io;
+    if (clock.nowMs() >= untilMs) return false;
+    await sleep(clock, backoff.nextMs(), this.#closed);
+    return !this.#closed.aborted;
+  }
+
+  #call(request: S3Request): Promise<S3Result> {
     return this.#perform(request, async (response) => {
       const text = await textOf(response);
       const document = await parseDocument(text);
@@ -169,6 +194,12 @@ export class S3Client {
   #describe({ method, key }: S3Request): string {
     return `${method} ${this.#settings.bucketUrlIn(this.#region)}${key}`;
   }
+}
+
+/** Reports whether the cause of a failed request may end by itself. Without a response, that is always so. */
+function mayPass(error: unknown): boolean {
+  if (!(error instanceof S3Error)) return true;
+  return (isTemporary(error) && error.status !== 409) || EXPIRED_CODES.includes(error.s3Code);
 }
 
 /** A listing's URL has only the bucket, so the prefix, which a policy may restrict, is named here. */

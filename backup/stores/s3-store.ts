@@ -1,4 +1,6 @@
+import { Backoff } from '../../base/backoff.ts';
 import { messageOf } from '../../base/error-message.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
@@ -10,6 +12,7 @@ import { childrenOf, textIn } from './s3-xml.ts';
 /** Objects below a prefix of an S3 bucket. */
 export class S3Store implements ObjectStore {
   readonly #client: S3Client;
+  readonly #clock: Clock;
   readonly #prefix: string;
   readonly #pageKeys: number;
   readonly #encryption: S3Settings['encryption'];
@@ -19,6 +22,7 @@ export class S3Store implements ObjectStore {
 
   constructor(settings: S3Settings, options: S3Options & { readonly pageKeys?: number }) {
     this.#client = new S3Client(settings, options);
+    this.#clock = options.clock;
     this.#pageKeys = options.pageKeys ?? S3_LIMITS.pageKeys;
     this.#prefix = settings.prefix;
     this.#encryption = settings.encryption;
@@ -26,6 +30,7 @@ export class S3Store implements ObjectStore {
 
   async put(name: string, content: Pieces): Promise<void> {
     const key = this.#prefix + name;
+    const startMs = this.#clock.nowMs();
     let body: Uint8Array[] = [];
     let heldBytes = 0;
     let uploadId: string | undefined;
@@ -33,7 +38,8 @@ export class S3Store implements ObjectStore {
     const sendPart = async (): Promise<void> => {
       uploadId ??= await this.#beginUpload(key);
       const partNumber = String(parts.length + 1);
-      const { etag } = await this.#client.call({ method: 'PUT', key, query: { partNumber, uploadId }, body });
+      const part = { method: 'PUT', key, query: { partNumber, uploadId }, body, isPatient: parts.length > 0 } as const;
+      const { etag } = await this.#client.call(part);
       parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`);
       [body, heldBytes] = [[], 0];
     };
@@ -61,11 +67,16 @@ export class S3Store implements ObjectStore {
         query: { uploadId },
         body: [list],
         idleMs: S3_LIMITS.completionMs,
+        isPatient: true,
       } as const;
       isComplete = await this.#create(completion).catch(async (error: unknown) => {
-        // An attempt whose response was lost may have completed the upload.
-        const isGone = error instanceof S3Error && error.s3Code === 'NoSuchUpload';
-        if (isGone && (await this.list(name, undefined, 1))[0]?.name === name) return true;
+        if (!(error instanceof S3Error)) throw error;
+        // An attempt whose response was lost may have completed the upload, or may still be assembling the object.
+        const tookMs = Math.min(S3_LIMITS.completionMs, this.#clock.nowMs() - startMs);
+        const waitMs = Math.max(S3_LIMITS.leastAppearMs, tookMs);
+        if (error.s3Code === 'NoSuchUpload' && (await this.#appears(name, waitMs))) return true;
+        // After a conflict with another request for the key, only a new upload can succeed.
+        if (error.status === 409 && (await this.#appears(name, 0))) return false;
         throw error;
       });
     } finally {
@@ -145,6 +156,17 @@ export class S3Store implements ObjectStore {
     if (!mayHideAbsence(error)) return false;
     const listed = await this.list(name, undefined, 1).catch(() => undefined);
     return listed !== undefined && listed[0]?.name !== name;
+  }
+
+  /** Reports whether an object exists, or appears within `waitMs`. */
+  async #appears(name: string, waitMs: number): Promise<boolean> {
+    const backoff = new Backoff(S3_LIMITS.patientRetry);
+    const untilMs = this.#clock.nowMs() + waitMs;
+    do {
+      const listed = await this.list(name, undefined, 1).catch(() => []);
+      if (listed[0]?.name === name) return true;
+    } while (await this.#client.pause(backoff, untilMs));
+    return false;
   }
 
   async #beginUpload(key: string): Promise<string> {

@@ -122,15 +122,27 @@ test('every upload has the checksum for Object Lock, and every new object the he
   );
 });
 
-test('an upload whose completion got no response counts if its object exists', async (t) => {
-  const begun = xml('<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>');
-  const lost: Respond = (response) => response.destroy();
-  const gone: Respond = (response) => response.writeHead(404).end('<Error><Code>NoSuchUpload</Code></Error>');
-  const listed = xml('<ListBucketResult><Contents><Key>large</Key><Size>1</Size></Contents></ListBucketResult>');
-  const { store, seen } = await scripted(t, [begun, ok, ok, lost, gone, listed]);
-  await store.put('large', [Buffer.alloc(S3_LIMITS.partBytes + 1)]);
-  assert.equal(seen.length, 6);
-});
+const begun = xml('<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>');
+const lost: Respond = (response) => response.destroy();
+const listed = xml('<ListBucketResult><Contents><Key>large</Key><Size>1</Size></Contents></ListBucketResult>');
+const unlisted = xml('<ListBucketResult></ListBucketResult>');
+const always = (respond: Respond): Respond[] => Array.from({ length: S3_LIMITS.attempts }, () => respond);
+const conflicts = always(failure(409, 'ConditionalRequestConflict'));
+
+for (const [name, responses, error] of [
+  ['outlasts an outage at a later part', [...always(lost), ok, ok], undefined],
+  ['outlasts throttling', [...always(failure(503, 'SlowDown')), ok, ok], undefined],
+  ['outlasts expired credentials', [ok, failure(400, 'ExpiredToken'), ok], undefined],
+  ['counts if its object appears late', [ok, lost, failure(404, 'NoSuchUpload'), unlisted, listed], undefined],
+  ['counts after a conflict if its object exists', [ok, ...conflicts, listed, ok], undefined],
+  ['is aborted after another conflict', [ok, ...conflicts, unlisted, ok], /409/],
+  ['is aborted if a part is denied', [failure(403, 'AccessDenied'), ok], /s3:PutObject/],
+] as const)
+  test(`an upload in parts ${name}`, async (t) => {
+    const { store } = await scripted(t, [begun, ok, ...responses]);
+    const put = store.put('large', [Buffer.alloc(S3_LIMITS.partBytes + 1)]);
+    await (error === undefined ? put : assert.rejects(put, error));
+  });
 
 test("S3 moves to the bucket's region once per request, stays there, and ignores any location", async (t) => {
   const moved =
