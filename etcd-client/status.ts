@@ -138,10 +138,17 @@ export const STATUS_TABLE = {
   UNKNOWN: { code: GrpcCode.UNKNOWN, text: undefined },
 } as const satisfies Record<StoreErrorCode, StatusRow>;
 
+/**
+ * TOO_MANY_REQUESTS for a call that can be repeated. clientv3 repeats and reconnects only after UNAVAILABLE, and takes the
+ * code of a known message from its own table. Source: etcd client/v3/retry.go, isHaltErr in client.go.
+ */
+export const BUSY: GrpcStatus = { code: GrpcCode.UNAVAILABLE, text: 'etcdserver: the member is busy; try again' };
+
 const CODE_OF_TEXT: ReadonlyMap<string, StoreErrorCode> = new Map([
   ...Object.entries(STATUS_TABLE).flatMap(([code, row]) =>
     row.text === undefined ? [] : [[row.text, code as StoreErrorCode] as const],
   ),
+  [BUSY.text, 'TOO_MANY_REQUESTS'],
   ['etcdserver: request canceled', 'REQUEST_CANCELED'],
   ['etcdserver: context deadline exceeded', 'DEADLINE_EXCEEDED'],
 ]);

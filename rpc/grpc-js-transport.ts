@@ -14,7 +14,7 @@ import { StoreError } from '../base/store-error.ts';
 import { GrpcCode, type GrpcStatus } from '../etcd-client/status.ts';
 import type { Logger } from '../io/interfaces.ts';
 import { commonNameIn } from './certificate-name.ts';
-import { failedCallStatus, type GrpcTransport, type GrpcTransportOptions } from './grpc-transport.ts';
+import { failedCallStatus, type GrpcTransport, type GrpcTransportOptions, retriableStatus } from './grpc-transport.ts';
 import { RPC_LIMITS } from './limits.ts';
 import type { MethodMetrics } from './method-counts.ts';
 import type { CallContext, MethodHandler, ResponseStream } from './service.ts';
@@ -61,7 +61,7 @@ const asIs = (bytes: Buffer): Buffer => bytes;
 
 function register(server: Server, handler: MethodHandler, metrics: MethodMetrics, logger: Logger): void {
   const failed = (error: unknown, signal: CancelSignal, startedMs: number): GrpcStatus => {
-    const status = failedCallStatus(handler.path, error, signal.aborted, logger);
+    const status = retriableStatus(handler.path, failedCallStatus(handler.path, error, signal.aborted, logger));
     metrics.handled(status.code, startedMs);
     return status;
   };

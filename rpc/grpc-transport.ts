@@ -1,8 +1,9 @@
 import type { Duplex } from 'node:stream';
 import { StoreError } from '../base/store-error.ts';
-import { GrpcCode, type GrpcStatus, statusOf } from '../etcd-client/status.ts';
+import { BUSY, GrpcCode, type GrpcStatus, STATUS_TABLE, statusOf } from '../etcd-client/status.ts';
 import type { Logger } from '../io/interfaces.ts';
 import type { MemoryBudget } from '../io/memory-budget.ts';
+import { KVService, LeaseService, WatchService } from '../proto/gen/etcd.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { wireStatusOf } from './errors.ts';
 import type { RpcMetrics } from './metrics.ts';
@@ -34,4 +35,19 @@ export function failedCallStatus(path: string, error: unknown, isAbandoned: bool
   if (isAbandoned) return statusOf(new StoreError('REQUEST_CANCELED'));
   logger.error({ path, error }, 'a call failed with an internal error');
   return { code: GrpcCode.INTERNAL, text: 'internal error' };
+}
+
+/** The calls that add no entry to the log, and that etcd's clients repeat or reconnect. */
+const REPEATED: ReadonlySet<string> = new Set([
+  KVService.Range.path,
+  KVService.RangeStream.path,
+  WatchService.Watch.path,
+  LeaseService.LeaseKeepAlive.path,
+  LeaseService.LeaseTimeToLive.path,
+  LeaseService.LeaseLeases.path,
+]);
+
+/** Returns a call's status in the form after which etcd's clients try again, if that can help. */
+export function retriableStatus(path: string, status: GrpcStatus): GrpcStatus {
+  return status.text === STATUS_TABLE.TOO_MANY_REQUESTS.text && REPEATED.has(path) ? BUSY : status;
 }

@@ -8,7 +8,7 @@ import type { Claim, ClientWait, MemoryBudget } from '../../io/memory-budget.ts'
 import { ErrorCode } from '../../net/http2/protocol.ts';
 import type { Session } from '../../net/http2/session.ts';
 import type { Stream, StreamUser } from '../../net/http2/stream.ts';
-import { failedCallStatus } from '../grpc-transport.ts';
+import { failedCallStatus, retriableStatus } from '../grpc-transport.ts';
 import { RPC_LIMITS } from '../limits.ts';
 import type { MethodMetrics } from '../method-counts.ts';
 import {
@@ -383,7 +383,8 @@ export class Call
     this.#end(failedCallStatus(this.#route.handler.path, error, this.aborted, this.#host.logger));
   }
 
-  #end(status: GrpcStatus): void {
+  #end(given: GrpcStatus): void {
+    const status = retriableStatus(this.#route.handler.path, given);
     this.#over();
     if (this.#isStarted) this.#route.metrics.handled(status.code, this.#startedMs);
     if (this.#areHeadersSent) sendStatus(this.#host.session, this.#stream, status);
