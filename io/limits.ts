@@ -42,6 +42,8 @@ export const IO_LIMITS = {
 export const BUDGET_LIMITS = {
   /** The part of the headroom for claims that connections, streams and watchers may fill. */
   connectionsPart: 0.5,
+  /** The part of the heap's limit that leases, or the events of one revision, may take. */
+  heapShare: 0.8,
   /** The headroom for claims, however much the member holds. */
   leastHeadroomShare: 1 / 16,
   /** A claim up to this size is small. Larger ones leave a reserve to the small ones. */

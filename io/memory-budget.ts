@@ -46,6 +46,8 @@ interface WaitingClaim {
  */
 export class MemoryBudget {
   plan: MemoryPlan;
+  /** What objects may take, however far the memory limit is raised while the process runs. */
+  readonly heapBytes: number;
   /** The claimed bytes. */
   readonly used: Record<MemoryUse, number> = { connections: 0, requests: 0, responses: 0 };
   /** The numbers of claims that failed and of clients that were cut off. */
@@ -68,6 +70,7 @@ export class MemoryBudget {
 
   constructor(limitBytes?: number, process?: ProcessMemory) {
     this.plan = planMemory(limitBytes);
+    this.heapBytes = LIMITS.heapShare * (process?.heapLimitBytes?.() ?? Number.POSITIVE_INFINITY);
     this.#gauge = process && new MemoryGauge(process, this.plan.limitBytes);
     this.#uncheckedBytes = limitBytes === undefined ? Number.POSITIVE_INFINITY : 0;
   }

@@ -2,6 +2,8 @@ import { BUDGET_LIMITS as LIMITS } from './limits.ts';
 
 /** The real memory of a process, including garbage. */
 export interface ProcessMemory {
+  /** Returns the limit of the heap, which follows from the memory limit at the start. */
+  heapLimitBytes?(): number;
   /** Returns the resident memory that the system cannot take back. It includes freed blocks that the allocator keeps. */
   residentBytes(): number;
   /** Returns the size of the objects and buffers. */

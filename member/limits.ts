@@ -125,6 +125,8 @@ export const MEMBER_LIMITS = {
   pieceBytes: 1_572_864,
   /** The pause between steps while watchers catch up from the backend. */
   catchUpPauseMs: 0,
+  /** The events that one such step reads, unless its one revision has more. */
+  catchUpEvents: 10_000,
   /** Previous values that do not fit into memory are read again this often, before their watchers are cancelled. */
   catchUpRetries: 3,
   catchUpRetryMs: 1000,
@@ -314,6 +316,8 @@ export const MEMORY_LIMITS = {
   shortPageBytes: 16 * 1024 * 1024,
   /** The interval at which the memory limit is read again. Kubernetes and Docker change it in place. */
   limitCheckMs: 5000,
+  /** The part of a lease's estimated memory that stays on the heap. */
+  leaseHeapShare: 0.6,
   /** The memory of a list of all leases, as a part of their own. */
   leaseListShare: 1 / 4,
 } as const;

@@ -1,5 +1,6 @@
 import { sizeText } from '../base/size-text.ts';
 import { StoreError } from '../base/store-error.ts';
+import type { MemoryBudget } from '../io/memory-budget.ts';
 import type { MemoryPlan } from '../io/memory-plan.ts';
 import type { MachineMemory } from '../storage/machine/memory-size.ts';
 import { MVCC_LIMITS } from '../storage/mvcc/limits.ts';
@@ -26,6 +27,14 @@ export function cacheLimitOf(
  */
 export function secondIndexBytes({ keys }: MachineMemory, liveBytes: number): number {
   return Math.min(keys, Math.round(liveBytes * (1 + MVCC_LIMITS.maxDeadShare)));
+}
+
+/**
+ * Returns the most events of one revision that this member can hold. It admits no larger deletion, but a member with
+ * more memory may.
+ */
+export function maxEventsOf({ headroomBytes, heapBytes }: MemoryBudget): number {
+  return Math.min(headroomBytes, heapBytes) / MVCC_LIMITS.eventBytes;
 }
 
 /** Errors: INTERNAL with a message for the operator, if the process would be killed for holding this state. */

@@ -77,7 +77,7 @@ export class MemberMetrics {
     }
   }
 
-  applied({ events, leases }: Applied): void {
+  applied({ events, omittedEvents, leases }: Applied): void {
     for (const lease of leases) {
       if (lease.type === 'granted') this.#granted++;
       else this.#revoked++;
@@ -86,8 +86,9 @@ export class MemberMetrics {
       if (event.type === EventType.PUT) this.#puts++;
       else this.#deletes++;
     }
+    this.#deletes += omittedEvents;
     this.#events += events.length;
-    if (events.length > 1) this.#txns++;
+    if (events.length + omittedEvents > 1) this.#txns++;
   }
 
   roundTrip(to: bigint, durationMs: number): void {

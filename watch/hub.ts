@@ -329,6 +329,20 @@ export class WatchHub {
     this.#settle();
   }
 
+  /**
+   * Moves the watchers that are behind past a revision whose events cannot be loaded. Those whose range overlaps the
+   * least to the greatest of its `keys` are cancelled, as in `supply`.
+   */
+  skip(revision: number, why: { readonly keys: readonly [string, string]; readonly cancelReason: string }): void {
+    const [least, greatest] = why.keys;
+    this.#offerPublished();
+    for (const watcher of [...this.#behind].filter(({ next }) => next === revision)) {
+      if (watcher.start > greatest || watcher.end <= least) watcher.next++;
+      else this.#end(watcher, { cancelReason: why.cancelReason, compactRevision: revision + 1 });
+    }
+    this.#settle();
+  }
+
   /** Asserts the class invariants for all watchers. Used by tests and the simulator. */
   check(): void {
     const synced = this.#synced.check();

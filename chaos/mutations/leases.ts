@@ -6,8 +6,8 @@ export const LEASE_MUTATIONS: readonly Mutation[] = [
     story: 'a new leader counts from the time of the grant instead of giving the full TTL again',
     profile: 'leases',
     file: 'storage/lease/deadlines.js',
-    find: 'this.#add(id, ttlSeconds, options.nowMs + options.extendMs);',
-    replace: 'this.#add(id, ttlSeconds, options.nowMs - ttlSeconds * 900);',
+    find: 'this.#add(id, lease.ttlSeconds, this.#inherited.fromMs);',
+    replace: 'this.#add(id, lease.ttlSeconds, this.#inherited.fromMs - 1e3 - lease.ttlSeconds * 900);',
   }),
   planted('lease-deadlines-of-an-earlier-office', {
     story: 'a leader that was deposed and is re-elected keeps its old deadlines: renewals elsewhere do not count',

@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs';
-import { totalmem } from 'node:os';
+import { freemem, totalmem } from 'node:os';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
 import type { ProcessMemory } from '../memory-gauge.ts';
 import { growthFor } from './collector.ts';
+
+type Read = (path: string) => string;
 
 const MIB = 2 ** 20;
 /** The share of the memory that one heap may use. Buffers, which hold the stored objects, need the rest. */
@@ -13,14 +15,18 @@ const HEAP_SHARE = 0.5;
 const OLD_SHARE = 0.9;
 
 /** Returns the memory of the machine, or the lowest limit that Node or a cgroup reports. */
-export const memoryLimitBytes = (): number =>
-  Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY, cgroupLimitBytes());
+export function memoryLimitBytes(read: Read = readIfAny, reportedBytes = process.constrainedMemory()): number {
+  const isLimit = reportedBytes > 0 && !isSoftLimit(reportedBytes, read);
+  return Math.min(totalmem(), isLimit ? reportedBytes : Number.POSITIVE_INFINITY, cgroupLimitBytes(read));
+}
 
 /**
  * Returns the memory that further work may use. On macOS, older versions of libuv count only unused pages, of which the
  * file cache leaves almost none (libuv issue 3897). This process may therefore always grow to half of the memory there.
  */
 export function availableMemoryBytes(): number {
+  if (isSoftLimit(process.constrainedMemory(), readIfAny))
+    return Math.min(freemem(), memoryLimitBytes() - process.memoryUsage.rss());
   const reported = process.availableMemory();
   return process.platform === 'darwin' ? Math.max(reported, totalmem() / 2 - process.memoryUsage.rss()) : reported;
 }
@@ -29,14 +35,26 @@ export function availableMemoryBytes(): number {
  * Returns the lowest limit of this process's cgroup and its ancestors, or Infinity. Depending on its version, Node
  * itself reads only the innermost cgroup.
  */
-export function cgroupLimitBytes(read: (path: string) => string = readIfAny): number {
+function cgroupLimitBytes(read: Read): number {
+  return Math.min(...readCgroups(read, { v1: ['memory.limit_in_bytes'], v2: ['memory.max', 'memory.high'] }));
+}
+
+/** Node reports the soft limit of cgroup v1 if that is lower. It is only a reservation (`--memory-reservation`). */
+function isSoftLimit(bytes: number, read: Read): boolean {
+  return (
+    bytes < Math.min(totalmem(), cgroupLimitBytes(read)) &&
+    readCgroups(read, { v1: ['memory.soft_limit_in_bytes'], v2: [] }).includes(bytes)
+  );
+}
+
+/** Returns the positive numbers in these files of this process's cgroup and its ancestors. */
+function readCgroups(read: Read, names: Readonly<Record<'v1' | 'v2', readonly string[]>>): readonly number[] {
   const groups = read('/proc/self/cgroup');
   const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(groups)?.[1];
-  const [root, files] = v1 === undefined ? ['', ['memory.max', 'memory.high']] : ['/memory', ['memory.limit_in_bytes']];
+  const [root, files] = v1 === undefined ? ['', names.v2] : ['/memory', names.v1];
   const steps = (v1 ?? /^0::(.*)$/m.exec(groups)?.[1] ?? '').split('/');
   const folders = steps.map((_, i) => `/sys/fs/cgroup${root}${steps.slice(0, i + 1).join('/')}`);
-  const limits = folders.flatMap((folder) => files.map((file) => Number(read(`${folder}/${file}`))));
-  return Math.min(...limits.filter((limit) => limit > 0));
+  return folders.flatMap((folder) => files.map((file) => Number(read(`${folder}/${file}`)))).filter((n) => n > 0);
 }
 
 function readIfAny(path: string): string {
@@ -120,6 +138,7 @@ export function collectBuffers(): void {
 
 /** The memory of this process. Mapped files do not count, because the system can take their pages back. */
 export const processMemory: ProcessMemory = {
+  heapLimitBytes: oldLimitBytes,
   residentBytes: () => {
     const kib = /^RssAnon:\s*(\d+)/m.exec(readIfAny('/proc/self/status'))?.[1];
     return kib === undefined ? process.memoryUsage.rss() : Number(kib) * 1024;

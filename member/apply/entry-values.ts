@@ -1,7 +1,7 @@
 import type { Entry } from '../../raft/types.ts';
 import type { Machine, RevisionPair } from '../../storage/machine/machine.ts';
 import { type EntryInput, LoadedValues, type Need } from '../../storage/mvcc/loaded-values.ts';
-import { MEMBER_LIMITS } from '../limits.ts';
+import { MEMBER_LIMITS, MEMORY_LIMITS } from '../limits.ts';
 
 /** Reads the rows of revisions, in order. */
 export type ReadRevisions = (revisions: readonly RevisionPair[]) => Promise<readonly Uint8Array[]>;
@@ -10,6 +10,9 @@ export interface EntryValuesOptions {
   readonly read: ReadRevisions;
   /** Returns the predicate of EntryInput for the present watchers. */
   readonly wantsPrevious: () => EntryInput['wantsPrevious'];
+  /** See EntryInput. */
+  readonly isAwaited: (commandId: bigint) => boolean;
+  readonly maxEvents: () => number;
   /** Reports whether previous values of this size fit into memory now. */
   readonly fits: (bytes: number) => boolean;
 }
@@ -36,7 +39,7 @@ export class EntryValues {
    */
   prepare(batch: readonly Entry[], at: number): EntryInput | Promise<void> {
     const entry = batch[at] as Entry;
-    const input = { loaded: this.#loaded, wantsPrevious: this.#options.wantsPrevious() };
+    const input = this.#input();
     let needs = this.#machine.needs(entry, input);
     if (needs.length === 0) return input;
     if (!this.#fits(needs.filter(({ isOptional }) => isOptional))) {
@@ -50,14 +53,19 @@ export class EntryValues {
     return this.#load(needs.concat(this.#lookAhead(batch, at + 1)));
   }
 
+  #input(): EntryInput {
+    const { wantsPrevious, isAwaited, maxEvents } = this.#options;
+    return { loaded: this.#loaded, wantsPrevious: wantsPrevious(), isAwaited, maxEvents: maxEvents() };
+  }
+
   #fits(needs: readonly Need[]): boolean {
-    const bytes = sizeOf(needs);
+    const bytes = sizeOf(needs) + needs.length * MEMORY_LIMITS.oldRowBytes;
     return bytes <= MEMBER_LIMITS.lookAheadBytes || this.#options.fits(2 * bytes);
   }
 
   /** Returns what the next entries would need in the present state, as far as its size is known. */
   #lookAhead(batch: readonly Entry[], from: number): readonly Need[] {
-    const input = { loaded: this.#loaded, wantsPrevious: this.#options.wantsPrevious() };
+    const input = this.#input();
     const all: Need[] = [];
     let bytes = 0;
     for (const entry of batch.slice(from, from + MEMBER_LIMITS.lookAheadEntries)) {
@@ -79,9 +87,9 @@ export function sizeOf(revisions: readonly RevisionPair[]): number {
   return revisions.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0);
 }
 
-/** Applies an entry where no watcher exists and nothing else uses the machine. Errors: those of `read`. */
+/** Applies an entry where no watcher or client exists and nothing else uses the machine. Errors: those of `read`. */
 export async function applyAlone(machine: Machine, entry: Entry, read: ReadRevisions): Promise<void> {
-  const input = { loaded: new LoadedValues(), wantsPrevious: undefined };
+  const input = { loaded: new LoadedValues(), wantsPrevious: undefined, isAwaited: () => false, maxEvents: 0 };
   for (let needs = machine.needs(entry, input); needs.length > 0; needs = machine.needs(entry, input))
     input.loaded.add(needs, await read(needs));
   machine.apply(entry, input);

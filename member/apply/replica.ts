@@ -5,6 +5,7 @@ import { EventType } from '../../proto/gen/etcd.ts';
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Applied, Machine } from '../../storage/machine/machine.ts';
+import { MVCC_LIMITS } from '../../storage/mvcc/limits.ts';
 import type { EntryInput } from '../../storage/mvcc/loaded-values.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
@@ -65,7 +66,7 @@ export class Replica {
     this.applied = new AppliedIndex(machine.applied);
     this.writer = new BackendWriter(backend, machine, options);
     const read: EntryValuesOptions['read'] = (revisions) => fetchRevisions(this.writer, revisions);
-    this.#valueOptions = { read, wantsPrevious: options.wantsPrevious, fits: options.fits };
+    this.#valueOptions = { ...options, read };
   }
 
   get machine(): Machine {
@@ -172,7 +173,8 @@ export class Replica {
     const change = this.#machine.confChange();
     if (change !== undefined) onConfChange(change);
     onApplied(applied, entry);
-    this.writer.applied(Math.max(entry.data.length, writtenBytesOf(applied)), applied.events.length);
+    const changes = applied.events.length + applied.omittedEvents;
+    this.writer.applied(Math.max(entry.data.length, writtenBytesOf(applied)), changes);
     if (applied.outcome.type === 'compact' || applied.outcome.type === 'raised') this.compact();
   }
 
@@ -215,9 +217,10 @@ export class Replica {
   }
 }
 
-/** Returns the size of an entry's new values. With `ignore_value`, that can far exceed the entry's own. */
-function writtenBytesOf({ events }: Applied): number {
-  let bytes = 0;
-  for (const { event } of events) if (event.type === EventType.PUT) bytes += event.kv?.length ?? 0;
+/** Returns the memory of an entry's rows. With `ignore_value` or a deletion, that can far exceed the entry's own. */
+function writtenBytesOf({ events, omittedEvents }: Applied): number {
+  let bytes = omittedEvents * MVCC_LIMITS.tombstoneBytes;
+  for (const { event } of events)
+    bytes += (event.kv?.length ?? 0) + (event.type === EventType.PUT ? 0 : MVCC_LIMITS.tombstoneBytes);
   return bytes;
 }

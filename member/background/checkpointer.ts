@@ -56,7 +56,8 @@ export class Checkpointer {
     return this.#frozen?.undoBytes() ?? 0;
   }
 
-  applied({ events }: Applied): void {
+  applied({ events, omittedEvents }: Applied): void {
+    this.#laterBytes += omittedEvents * MEMBER_LIMITS.checkpointRowBytes;
     for (const { event } of events) this.#laterBytes += (event.kv?.length ?? 0) + MEMBER_LIMITS.checkpointRowBytes;
   }
 

@@ -63,10 +63,7 @@ export class LeaseKeeper {
   promote(): void {
     if (this.#isPrimary) return;
     const { clock, machine, electionMs, checkpoints } = this.#options;
-    const leases = machine()
-      .leaseIds()
-      .map((id) => ({ id, ttlSeconds: machine().lease(id)?.grantedTtlSeconds ?? 0 }));
-    this.#deadlines.promote(leases, { nowMs: clock.nowMs(), extendMs: electionMs });
+    this.#deadlines.promote(machine().grantedLeases, { nowMs: clock.nowMs(), extendMs: electionMs });
     for (const [id, seconds] of checkpoints?.inherit(machine().applied) ?? [])
       this.#deadlines.shorten(id, clock.nowMs() + electionMs + seconds * 1000);
     this.#isPrimary = true;
@@ -104,6 +101,7 @@ export class LeaseKeeper {
   /** Proposes revokes for expired leases, and returns their number since the last call. */
   tick(): number {
     const nowMs = this.#options.clock.nowMs();
+    this.#deadlines.inherit();
     if (!this.#isPrimary || nowMs < this.#nextCheckMs) return 0;
     this.#nextCheckMs = nowMs + MEMBER_LIMITS.leaseCheckMs;
     this.#options.checkpoints?.record(this.#deadlines, nowMs);

@@ -19,8 +19,8 @@ export interface ShortageWatchOptions {
 const ADVICE = {
   keys: 'delete keys and then compact, or raise the memory limit',
   history: 'compact the history (etcdctl compact REVISION), and set or shorten --auto-compaction-retention',
-  leases: 'revoke leases, or raise the memory limit',
-  auth: 'delete users, roles or permissions, or raise the memory limit',
+  leases: 'revoke leases, or restart with a higher memory limit',
+  auth: 'delete users, roles or permissions, or restart with a higher memory limit',
   connections: 'close connections and watchers, or raise the memory limit',
 } as const satisfies Record<MemoryCause, string>;
 
@@ -93,8 +93,10 @@ export class ShortageWatch {
     // anything above that half counts as state, and leaves less for keys.
     const connections = Math.max(0, budget.used.connections - Math.round(callBytes / 2));
     const keys = memory.keys + secondIndexBytes(memory, machine().size().liveBytes);
+    // Leases and users are on the heap, whose limit does not follow a raised memory limit.
+    const heapPart = (MEMORY_LIMITS.leaseHeapShare * (leases + auth)) / budget.heapBytes;
     this.#checkMemory(nowMs, {
-      neededBytes: keys + history + leases + auth + connections,
+      neededBytes: Math.max(keys + history + leases + auth + connections, Math.round(heapPart * stateBytes)),
       availableBytes: Math.round(stateBytes / (1 - MEMORY_LIMITS.shortShare)),
       cause: causeOf({ keys, history, leases, auth, connections }),
     });

@@ -127,6 +127,11 @@ export class Proposals {
     if (term > this.#appliedTerm) this.#retryEarlierTerms(term);
   }
 
+  /** Reports whether a caller waits for the command. */
+  isPending(commandId: bigint): boolean {
+    return this.#pending.get(commandId) !== undefined;
+  }
+
   /**
    * Proposes again the pending commands of terms before `term`. Terms never decrease along a log, so such a command
    * that is not applied by now never will be.

@@ -9,10 +9,12 @@ import type { HubStream } from '../../watch/hub-stream.ts';
 import { watcherBytes } from '../../watch/watcher.ts';
 import type { Replica } from '../apply/replica.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import { maxEventsOf } from '../memory-shares.ts';
 import { pause } from './deadline.ts';
 import { readHistory } from './history-reader.ts';
 
 const TOO_LARGE = "etcdserver: the previous values of one revision are too large for the member's memory";
+const TOO_MANY = "etcdserver: one revision has too many events for the member's memory";
 
 export interface WatchServiceOptions {
   readonly clock: Clock;
@@ -100,7 +102,9 @@ export class WatchService {
   applied(applied: Applied, compactRevision: Revision): void {
     if (applied.outcome.type === 'compact') this.#hub.compacted(compactRevision);
     else if (applied.outcome.type === 'raised') this.#hub.raised(applied.revision);
-    if (applied.revision > this.#hub.revision) this.#hub.publish(applied.revision, applied.events);
+    // The watchers fall behind, and `#serve` decides which of them can continue.
+    if (applied.omittedEvents > 0) this.#hub.reset(applied.revision, compactRevision);
+    else if (applied.revision > this.#hub.revision) this.#hub.publish(applied.revision, applied.events);
   }
 
   /** Wakes waiting clients. Called after a batch is published. */
@@ -169,7 +173,14 @@ export class WatchService {
   /** Serves one step, and reports whether there was memory for it. */
   async #serve(step: Extract<CatchUp, { type: 'read' }>): Promise<boolean> {
     const { replica, budget, clock } = this.#options;
-    const { from, to, maxRevisions, maxBytes, prevKv } = step;
+    const { from, maxRevisions, maxBytes, prevKv } = step;
+    const { machine } = replica;
+    let { to } = step;
+    while (to > from && machine.countChanges(from, to) > MEMBER_LIMITS.catchUpEvents) to = Math.floor((from + to) / 2);
+    if (from >= machine.compactRevision && to === from && machine.countChanges(from, to) > maxEventsOf(budget)) {
+      this.#hub.skip(from, { keys: machine.changedKeys(from), cancelReason: TOO_MANY });
+      return true;
+    }
     const { tries = 0, retryAtMs = 0 } = this.#unfit?.revision === from ? this.#unfit : {};
     if (clock.nowMs() < retryAtMs || !budget.fits('responses', maxBytes)) return false;
     const wantsPrevious = (key: string): boolean => prevKv && this.#hub.wantsPrevious?.(key) === true;

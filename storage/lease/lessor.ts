@@ -1,4 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
+import type { GrantedLeases } from './deadlines.ts';
 import { LEASE_LIMITS } from './limits.ts';
 
 interface Lease {
@@ -21,6 +22,10 @@ export class Lessor {
 
   get size(): number {
     return this.#leases.size;
+  }
+
+  get granted(): GrantedLeases {
+    return this.#leases;
   }
 
   has(id: bigint): boolean {

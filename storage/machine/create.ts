@@ -10,10 +10,11 @@ import { decodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { BackendOp } from '../backend/backend.ts';
+import type { GrantedLeases } from '../lease/deadlines.ts';
 import { freezeIndex } from '../mvcc/checkpoint.ts';
 import { isWanted } from '../mvcc/compaction.ts';
 import { type HashKv, planHash } from '../mvcc/hash.ts';
-import { type HistoryRow, historyOf } from '../mvcc/history.ts';
+import { changedKeys, type HistoryRow, historyOf } from '../mvcc/history.ts';
 import { keptBytes } from '../mvcc/kept-bytes.ts';
 import type { Repack } from '../mvcc/keys.ts';
 import { type EntryInput, type Need, NO_INPUT, type RevisionPair } from '../mvcc/loaded-values.ts';
@@ -117,9 +118,9 @@ export class ReplicatedMachine implements Machine {
     this.#opened = command;
     this.#openedOf = entry;
     if (command.type !== 'command') return NOTHING;
-    state.store.input = input;
+    state.store.beginEntry(input, command.id);
     const needs = needsOf(state, command.body);
-    state.store.input = NO_INPUT;
+    state.store.endEntry();
     return needs.length === 0 || errorOf(state, command) === undefined ? needs : NOTHING;
   }
 
@@ -129,19 +130,22 @@ export class ReplicatedMachine implements Machine {
     this.#confChange = undefined;
     this.#firstRow = state.rows.length;
     const opened = this.#open(entry);
-    state.store.input = input;
+    const commandId = opened.type === 'empty' ? 0n : opened.id;
+    state.store.beginEntry(input, commandId);
     const effect = entry.type === 'conf' ? this.#applyConf(entry, opened) : this.#applyCommand(opened, entry);
-    state.store.input = NO_INPUT;
+    const { omittedEvents } = state.store;
+    state.store.endEntry();
     this.#isHashed = effect.isUnhashed !== true && state.clusterFormat >= STATE_HASH_FORMAT;
     if (this.#isHashed) state.stateHash.add(entry.index, state.rows, this.#firstRow);
     state.applied = entry.index;
     state.appliedTerm = entry.term;
     return {
       index: entry.index,
-      commandId: opened.type === 'empty' ? 0n : opened.id,
+      commandId,
       outcome: effect.outcome,
       revision: this.revision,
       events: effect.events ?? NOTHING,
+      omittedEvents,
       leases: effect.leases ?? NOTHING,
       auth: effect.auth,
       diverged: effect.diverged,
@@ -185,6 +189,15 @@ export class ReplicatedMachine implements Machine {
     return historyOf(this.#state.store, from, to, limitRevisions, range);
   }
 
+  countChanges(from: number, to: number): number {
+    const { changes } = this.#state.store;
+    return changes.positionOf(to + 1) - changes.positionOf(from);
+  }
+
+  changedKeys(revision: number): readonly [string, string] {
+    return changedKeys(this.#state.store, revision);
+  }
+
   hashKv(revision: number): HashKv | { readonly error: StoreError } {
     return planHash(this.#state.store, revision);
   }
@@ -211,6 +224,10 @@ export class ReplicatedMachine implements Machine {
 
   leaseIds(): readonly bigint[] {
     return this.#state.lessor.ids();
+  }
+
+  get grantedLeases(): GrantedLeases {
+    return this.#state.lessor.granted;
   }
 
   forbids(identity: Identity | undefined, body: CommandBody): StoreError | undefined {

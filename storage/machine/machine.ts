@@ -17,6 +17,7 @@ import type {
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { BackendOp, Keyspace } from '../backend/backend.ts';
+import type { GrantedLeases } from '../lease/deadlines.ts';
 import type { FrozenIndex } from '../mvcc/checkpoint.ts';
 import type { HashKv } from '../mvcc/hash.ts';
 import type { HistoryRow } from '../mvcc/history.ts';
@@ -77,8 +78,10 @@ export interface Applied {
   readonly outcome: Outcome;
   /** The store's revision after this entry. */
   readonly revision: Revision;
-  /** All of one revision; empty when nothing changed. */
+  /** All of one revision; empty when nothing changed, or if they exceed `EntryInput.maxEvents`. */
   readonly events: readonly StoreEvent[];
+  /** The number of changes in the latter case, and otherwise 0. */
+  readonly omittedEvents: number;
   /** Lease changes, which the leader uses to maintain deadlines. */
   readonly leases: readonly (
     | { readonly type: 'granted'; readonly id: bigint; readonly ttlSeconds: number }
@@ -185,6 +188,8 @@ export interface Machine {
   /** Unlike `lease`, it takes constant time. */
   leaseKeys(id: bigint): ReadonlySet<string> | undefined;
   leaseIds(): readonly bigint[];
+  /** The same leases, without a copy and in no order. */
+  readonly grantedLeases: GrantedLeases;
   /**
    * Returns the authorization error (storage/auth/authorize.ts) that the command would get now as `identity`, if any.
    */
@@ -199,6 +204,11 @@ export interface Machine {
   alarms(type: number): readonly ActiveAlarm[];
   /** Returns the NO_SPACE or CORRUPT error that the command would get now under `quotaBytes` (0: unlimited), if any. */
   refusal(body: CommandBody, quotaBytes: number): StoreError | undefined;
+
+  /** Returns the number of changes in revisions [from, to] that are not compacted. */
+  countChanges(from: number, to: number): number;
+  /** Returns the least and the greatest key that a revision has changed. It must have changes. */
+  changedKeys(revision: number): readonly [string, string];
 
   /** Freezes the index for a checkpoint. No repack may be in progress. */
   checkpoint(): Checkpoint;

@@ -14,9 +14,10 @@ export function needsOf({ store, lessor }: State, body: CommandBody): readonly N
   else if (body.case === 'deleteRange') needs.deleteRange(body.deleteRange);
   else if (body.case === 'txn') needs.txn(body.txn, lessor);
   else if (store.input.wantsPrevious === undefined) return NOTHING;
-  else if (body.case === 'leaseRevoke')
-    for (const key of lessor.get(body.leaseRevoke.ID)?.keys ?? []) needs.change(key);
-  else if (body.case === 'takeover' && body.takeover.step?.case === 'revision')
+  else if (body.case === 'leaseRevoke') {
+    const keys = lessor.keysOf(body.leaseRevoke.ID);
+    if (keys !== undefined && store.hasEvents(keys.size)) for (const key of keys) needs.change(key);
+  } else if (body.case === 'takeover' && body.takeover.step?.case === 'revision')
     for (const { key } of body.takeover.step.revision.changes) needs.change(key);
   return needs.list;
 }

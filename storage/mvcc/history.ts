@@ -44,6 +44,19 @@ export function historyOf(
   return rows;
 }
 
+/** Returns the least and the greatest key that a revision has changed. It must have changes and be readable. */
+export function changedKeys({ changes, keys: { records } }: Store, revision: number): readonly [string, string] {
+  const first = changes.positionOf(revision);
+  let least = changes.key(first);
+  let greatest = least;
+  for (let i = first; i < changes.end && changes.main(i) === revision; i++) {
+    const id = changes.key(i);
+    if (records.compareKeys(id, least) < 0) least = id;
+    else if (records.compareKeys(id, greatest) > 0) greatest = id;
+  }
+  return [records.name(least), records.name(greatest)];
+}
+
 function rowOf(store: Store, position: number, main: number, id: KeyId): HistoryRow | undefined {
   const { changes, compactRevision, keys } = store;
   const { records, lists } = keys;

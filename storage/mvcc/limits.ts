@@ -33,6 +33,9 @@ export const MVCC_LIMITS = {
   /** The memory of the objects that one request creates for each key that it reads, and that it deletes. */
   readKeyBytes: 128,
   deletedKeyBytes: 1300,
+  /** The part of that which an event takes until it is sent, and which a row takes until it is written. */
+  eventBytes: 900,
+  tombstoneBytes: 200,
   /** The keys that `keptBytes` counts in one step. */
   keptBytesKeys: 10_000,
 } as const;

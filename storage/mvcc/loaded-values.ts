@@ -26,11 +26,15 @@ export class LoadedValues {
   }
 }
 
-/** What a driver provides for an entry. It affects only which events have their previous value. */
+/** What a driver provides for an entry. It affects the events and the response, never the state. */
 export interface EntryInput {
   readonly loaded: LoadedValues;
   /** Reports whether a watcher wants the previous value of a key. Undefined if none wants any. */
   readonly wantsPrevious: ((key: string) => boolean) | undefined;
+  /** Reports whether a client of this member waits for a command. If not, its response has no values. Default: true. */
+  readonly isAwaited?: (commandId: bigint) => boolean;
+  /** A revision in which a deletion exceeds this number of changes has no events. Default: no limit. */
+  readonly maxEvents?: number;
 }
 
 /** The input of an entry that needs no value from the backend. */

@@ -19,15 +19,17 @@ export class Needs {
   }
 
   put({ key, prevKv, ignoreValue }: PutRequest): void {
-    if (!prevKv && !ignoreValue) this.change(key);
+    if (!(prevKv && this.#store.isAnswered) && !ignoreValue) this.change(key);
     else this.#require(this.#store.keys.findLive(key));
   }
 
   deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): void {
     const store = this.#store;
-    if (!prevKv && store.input.wantsPrevious === undefined) return;
+    const isRequired = prevKv && store.isAnswered;
+    if (!isRequired && store.input.wantsPrevious === undefined) return;
+    if (!isRequired && rangeEnd !== '' && !store.hasEvents(countAt(store, key, rangeEnd, undefined))) return;
     for (const id of liveKeys(store, key, rangeEnd, 0)) {
-      if (prevKv) this.#require(id);
+      if (isRequired) this.#require(id);
       else if (!store.slabs.isCached(id)) this.change(store.keys.records.name(id));
     }
   }
@@ -59,7 +61,8 @@ export class Needs {
       const path = nested.get(i);
       if (path !== undefined) this.#operations(path);
       else if (read?.type === 'fetch') for (const revision of read.revisions) this.list.push(revision);
-      else if (op?.case === 'requestRange' && read === undefined) this.#range(op.requestRange);
+      else if (op?.case === 'requestRange' && read === undefined && this.#store.isAnswered)
+        this.#range(op.requestRange);
       else if (op?.case === 'requestPut') {
         this.put(op.requestPut);
         this.#noteChanged(op.requestPut.key, '');

@@ -10,6 +10,7 @@ import { MVCC_LIMITS } from './limits.ts';
 import { type EntryInput, NO_INPUT, type RevisionPair } from './loaded-values.ts';
 import { encodeRevisionKey } from './revision-key.ts';
 import { Slabs } from './slabs.ts';
+import { TombstoneRow } from './tombstone-row.ts';
 
 /** A backend put in the `revision` keyspace. */
 export interface RevisionRow {
@@ -58,10 +59,30 @@ export class Store {
   largestBytes = 0;
   /** What the driver has provided for the entry that is being examined or applied. */
   input: EntryInput = NO_INPUT;
+  /** Whether its response is used. Otherwise, values that only the response needs are not read. */
+  isAnswered = true;
+  /** The number of its changes, if they have no events. */
+  omittedEvents = 0;
 
   constructor(links: LeaseLinks) {
     this.#links = links;
     this.#write = new Write(this);
+  }
+
+  beginEntry(input: EntryInput, commandId: bigint): void {
+    this.input = input;
+    this.isAnswered = input.isAwaited?.(commandId) ?? true;
+  }
+
+  endEntry(): void {
+    this.input = NO_INPUT;
+    this.isAnswered = true;
+    this.omittedEvents = 0;
+  }
+
+  /** Reports whether a revision with this many changes has events. */
+  hasEvents(changes: number): boolean {
+    return changes <= (this.input.maxEvents ?? Number.POSITIVE_INFINITY);
   }
 
   /** Starts a write. It must `end` before the next one starts. */
@@ -149,6 +170,7 @@ export class Write {
   #main = 0;
   #sub = 0;
   #copiedBytes = 0;
+  #hasEvents = true;
   #rows: RowSink = NO_ROWS;
   #changes: Change[] = NO_CHANGES;
   /** Values before this write, by key. Built only when a key changes for the second time. */
@@ -165,6 +187,7 @@ export class Write {
     this.#main = this.#store.revision + 1;
     this.#sub = 0;
     this.#copiedBytes = 0;
+    this.#hasEvents = true;
     this.#rows = rows;
     this.#before = undefined;
   }
@@ -203,7 +226,15 @@ export class Write {
     const kv = this.#encode(id, key, createRevision, version, value, lease);
     changes.append(main, sub, exists ? 'update' : 'create', id);
     this.#push(encodeRevisionKey(main, sub, false), kv);
-    this.#record(key, EventType.PUT, kv, prevKv, again);
+    if (this.#hasEvents) this.#record(key, EventType.PUT, kv, prevKv, again);
+    this.#sub++;
+  }
+
+  /** Announces `count` deletions. If their events would not fit into memory, the whole write has none. */
+  willDelete(count: number): void {
+    if (this.#store.hasEvents(this.#sub + count)) return;
+    this.#hasEvents = false;
+    this.#changes = NO_CHANGES;
   }
 
   /** Deletes a live key. */
@@ -221,14 +252,18 @@ export class Write {
     records.setOlder(id, lists.appended(records.older(id), main, sub, true));
     keys.markDeleted(key, id);
     changes.append(main, sub, 'delete', id);
-    this.#push(encodeRevisionKey(main, sub, true), encodeTombstone(key, 0));
-    this.#record(key, EventType.DELETE, encodeTombstone(key, main), prevKv, again);
+    if (this.#hasEvents) {
+      this.#push(encodeRevisionKey(main, sub, true), encodeTombstone(key, 0));
+      this.#record(key, EventType.DELETE, encodeTombstone(key, main), prevKv, again);
+    } else this.#rows.push(new TombstoneRow(key, main, sub));
+    this.#sub++;
   }
 
   /** Finishes the write and returns its changes. Without changes, the revision does not advance. */
   end(): readonly Change[] {
     assert(this.#open, 'a write that ends has begun');
     if (this.changed) this.#store.revision = this.#main;
+    if (!this.#hasEvents) this.#store.omittedEvents = this.#sub;
     this.#open = false;
     this.#sub = 0;
     const changes = this.#changes;
@@ -243,6 +278,7 @@ export class Write {
   /** Returns the value of a live key for the event that replaces it. It is empty if it is not at hand, or not wanted. */
   #previous(id: KeyId, key: string): Uint8Array {
     const store = this.#store;
+    if (!this.#hasEvents) return EMPTY_BYTES;
     if (store.slabs.uncachedBytes === 0) return store.slabs.view(id);
     const value = store.input.wantsPrevious?.(key) === true ? store.value(id) : undefined;
     if (value === undefined) return EMPTY_BYTES;
@@ -290,7 +326,6 @@ export class Write {
       this.#changes = [change]; // most writes change one key, and a first push would allocate 17 slots
     else this.#changes.push(change);
     this.#before?.set(key, before);
-    this.#sub++;
   }
 
   #beforeWrite(key: string): Uint8Array | undefined {

@@ -50,7 +50,7 @@ export function choosePath(store: Store, request: TxnRequest): TxnPath {
     if (op?.case === 'requestTxn') {
       nested ??= new Map();
       nested.set(i, choosePath(store, op.requestTxn));
-    } else if (op?.case === 'requestRange' && op.requestRange.revision > 0) {
+    } else if (op?.case === 'requestRange' && op.requestRange.revision > 0 && store.isAnswered) {
       const plan = planRange(store, op.requestRange);
       reads ??= new Map();
       if (plan.type !== 'error') reads.set(i, plan);
@@ -131,7 +131,7 @@ function runPath(store: Store, write: Write, path: TxnPath): TxnResponse {
     if (op?.case === 'requestTxn') {
       const responseTxn = runPath(store, write, nestedAt(path, i));
       responses.push({ response: { case: 'responseTxn', responseTxn } });
-    } else if (op?.case === 'requestRange') {
+    } else if (op?.case === 'requestRange' && store.isAnswered) {
       const responseRange = readRange(store, path.reads.get(i) ?? planRange(store, op.requestRange));
       responses.push({ response: { case: 'responseRange', responseRange } });
     } else if (op?.case === 'requestPut') {
@@ -150,10 +150,11 @@ export function runPut(store: Store, write: Write, put: PutRequest): Uint8Array 
   let value = put.value;
   let lease = put.lease;
   let prevKv: Uint8Array | undefined;
-  if (put.prevKv || put.ignoreValue || put.ignoreLease) {
+  const returnsPrevious = put.prevKv && store.isAnswered;
+  if (returnsPrevious || put.ignoreValue || put.ignoreLease) {
     const id = store.keys.findLive(put.key);
-    const previous = id === NO_KEY || !(put.prevKv || put.ignoreValue) ? undefined : store.view(id);
-    if (put.prevKv) prevKv = previous;
+    const previous = id === NO_KEY || !(returnsPrevious || put.ignoreValue) ? undefined : store.view(id);
+    if (returnsPrevious) prevKv = previous;
     if (put.ignoreValue) value = previous === undefined ? EMPTY_BYTES : valueBytes(previous);
     if (put.ignoreLease) lease = id === NO_KEY ? 0n : store.keys.records.lease(id);
   }
@@ -164,7 +165,8 @@ export function runPut(store: Store, write: Write, put: PutRequest): Uint8Array 
 /** Deletes every key of the range, in key order. */
 export function runDeleteRange(store: Store, write: Write, request: DeleteRangeRequest): DeleteRangeResponse {
   const ids = liveKeys(store, request.key, request.rangeEnd, 0);
-  const prevKvs = request.prevKv ? ids.map((id) => store.view(id)) : [];
+  const prevKvs = request.prevKv && store.isAnswered ? ids.map((id) => store.view(id)) : [];
+  write.willDelete(ids.length);
   for (const id of ids) write.delete(id);
   return { header: header(store.readRevision), deleted: ids.length, prevKvs };
 }

@@ -25,7 +25,7 @@ function leader() {
     },
   });
   const deadlines = new Deadlines();
-  deadlines.promote([{ id: 1n, ttlSeconds: 60 }], { nowMs: 0, extendMs: 0 });
+  deadlines.promote(new Map([[1n, { ttlSeconds: 60 }]]), { nowMs: 0, extendMs: 0 });
   apply();
   checkpoints.record(deadlines, 20_500);
   const steps = {

@@ -11,7 +11,7 @@ test('expired leases are revoked as fast as their revokes are applied, one porti
   let nowMs = 0;
   const keeper = new LeaseKeeper({
     clock: { nowMs: () => nowMs },
-    machine: () => ({ leaseIds: () => ids, lease: () => ({ grantedTtlSeconds: 5 }) }),
+    machine: () => ({ grantedLeases: new Map(ids.map((id) => [id, { ttlSeconds: 5 }])) }),
     electionMs: 1000,
     isLeader: () => true,
     soon: (run: () => void) => soon.push(run),

@@ -13,6 +13,7 @@ import {
   EMPTY_RANGE_REQUEST,
   EMPTY_WATCH_CREATE_REQUEST,
   KVService,
+  WatchService,
 } from '../../proto/gen/etcd.ts';
 import { serveEtcd } from '../../rpc/server.ts';
 import { until } from '../kit/wait.ts';
@@ -146,6 +147,50 @@ test('unread lists are cut off for a client that reads, and no call leaves a cla
   upload.destroy();
   grpc.session.destroy();
   await until(isIdle);
+});
+
+test(
+  'a read or a watch that finds no memory fails with the status after which clients try again',
+  TIMEOUT,
+  async (t) => {
+    const { budget, send, list } = await servedMember(t);
+    await resultOf(list({ ...ALL, countOnly: true })); // connects
+    budget.claim().set('requests', budget.plan.limitBytes);
+    for (const stream of [list(), send(WatchService.Watch.path, new Uint8Array(0))].map(resultOf)) {
+      const { code, text } = await stream;
+      assert.deepEqual([code, text], [14, 'etcdserver: the member is busy; try again']);
+    }
+  },
+);
+
+test('a member applies a deletion that only a larger one could accept, and cancels its watchers', TIMEOUT, async () => {
+  const cluster = await RealCluster.create(2, { valueCacheBytes: 0 });
+  const [large, small] = await Promise.all([
+    startMember(cluster.config('m1'), realIo()),
+    startMember(cluster.config('m2'), { ...realIo(), memoryLimitBytes: 4 * MIB }),
+  ]);
+  cluster.members.set('m1', large).set('m2', small);
+  const client = publicClient(large);
+  for (let i = 0; i < 4000; i += 100) {
+    const puts = Array.from({ length: 100 }, (_, k) => ({ ...EMPTY_PUT_REQUEST, key: `k${i + k}` }));
+    const success = puts.map((requestPut) => ({ request: { case: 'requestPut', requestPut } }) as const);
+    await client.txn({ compare: [], success, failure: [] });
+  }
+  await publicClient(small).range({ ...ALL, countOnly: true });
+  const [inside, outside] = [ALL, { key: 'x', rangeEnd: '' }].map(({ key, rangeEnd }) => {
+    const stream = publicClient(small).watch();
+    stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key, rangeEnd, prevKv: true });
+    return stream;
+  });
+  await Promise.all([inside?.next(), outside?.next()]);
+  assert.equal((await client.deleteRange({ ...ALL, prevKv: true })).prevKvs.length, 4000);
+  const revision = (await client.put({ ...EMPTY_PUT_REQUEST, key: 'x' })).header?.revision;
+  const [cancelled] = (await inside?.next()) ?? [];
+  assert.deepEqual([cancelled?.canceled, cancelled?.compactRevision], [true, revision]);
+  assert.equal((await outside?.next())?.[0]?.events.length, 1);
+  assert.ok(small.replica.writer.readRows < 10, 'it loads no previous values');
+  assert.equal((await small.hashKv(0)).hash, (await large.hashKv(0)).hash);
+  small.check();
 });
 
 test('a response that can never fit is rejected before anything is read or written', TIMEOUT, async (t) => {

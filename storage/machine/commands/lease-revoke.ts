@@ -10,6 +10,7 @@ export function applyLeaseRevoke({ lessor, store, rows }: State, { ID }: LeaseRe
   const lease = lessor.get(ID);
   if (lease === undefined) return { outcome: { type: 'error', error: new StoreError('LEASE_NOT_FOUND') } };
   const write = store.write(rows);
+  write.willDelete(lease.keys.length);
   for (const key of lease.keys) {
     const id = store.keys.findLive(key);
     if (id !== NO_KEY) write.delete(id);

@@ -6,7 +6,7 @@ import { LEASE_LIMITS } from '../../../storage/lease/limits.ts';
 
 function leading(leases: readonly (readonly [bigint, number])[], nowMs = 0): Deadlines {
   const deadlines = new Deadlines();
-  const list = leases.map(([id, ttlSeconds]) => ({ id, ttlSeconds }));
+  const list = new Map(leases.map(([id, ttlSeconds]) => [id, { ttlSeconds }]));
   deadlines.promote(list, { nowMs, extendMs: 1000 });
   return deadlines;
 }
@@ -17,7 +17,6 @@ test('a new leader gives every lease its TTL and the election timeout', () => {
     [2n, 5],
   ]);
   assert.equal(deadlines.remainingMs(1n, 0), 11_000);
-  assert.equal(deadlines.nextMs(), 6000);
   assert.deepEqual(deadlines.expired(5999, 10), []);
   assert.deepEqual(deadlines.expired(6000, 10), [2n]);
   assert.deepEqual(deadlines.expired(11_000, 10), [2n, 1n]);
@@ -56,11 +55,22 @@ test('leases that expire together are returned in portions', () => {
   );
 });
 
+test('a lock that expires behind a crowd of leases does not wait for them', () => {
+  const crowd = LEASE_LIMITS.stepLeases + 1000;
+  const deadlines = leading(Array.from({ length: crowd }, (_, i) => [BigInt(i + 3), 10] as const));
+  assert.equal(deadlines.remainingMs(BigInt(crowd), 0), 11_000, 'known before its step');
+  deadlines.inherit();
+  deadlines.granted(1n, 10, 0);
+  deadlines.renew(1n, 1500);
+  deadlines.granted(2n, 10, 3000);
+  deadlines.expired(13_000, 500);
+  assert.deepEqual(deadlines.expired(13_000, 500).slice(-2), [1n, 2n]);
+});
+
 test('only the leader tracks deadlines', () => {
   const deadlines = leading([[1n, 1]]);
   deadlines.demote();
   deadlines.granted(2n, 1, 0);
-  assert.equal(deadlines.nextMs(), undefined);
   assert.deepEqual(deadlines.expired(100_000, 10), []);
 });
 
