@@ -42,6 +42,7 @@ import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { FollowerLog } from './log/follower-log.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
+import { Repair } from './log/repair.ts';
 import type { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import type { SnapshotSender } from './log/snapshot-sender.ts';
 import { MemberEvents } from './member-events.ts';
@@ -78,6 +79,7 @@ export class MemberAssembly implements MemberContext {
   readonly snapshotSender: SnapshotSender;
   readonly compactor: LogCompactor;
   readonly followerLog: FollowerLog;
+  readonly repair: Repair;
   readonly slowDisk: SlowDisk;
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
@@ -117,6 +119,7 @@ export class MemberAssembly implements MemberContext {
     this.scrubber = makeScrubber(this);
     this.reclaimer = makeReclaimer(this);
     this.driver = makeDriver(this);
+    this.repair = new Repair(this);
     this.slowDisk = makeSlowDisk(this);
     this.startElection = makeStartElection(this);
     this.slowness = makeSlowness(this);

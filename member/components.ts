@@ -18,6 +18,7 @@ import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { FollowerLog } from './log/follower-log.ts';
 import type { LogCompactor } from './log/log-compactor.ts';
+import type { Repair } from './log/repair.ts';
 import type { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import type { SnapshotSender } from './log/snapshot-sender.ts';
 import type { MemberMetrics } from './metrics.ts';
@@ -64,6 +65,7 @@ export interface MemberComponents extends MemberFoundation {
   readonly snapshotSender: SnapshotSender;
   readonly compactor: LogCompactor;
   readonly followerLog: FollowerLog;
+  readonly repair: Repair;
   readonly slowDisk: SlowDisk;
 
   readonly leases: LeaseKeeper;

@@ -23,7 +23,8 @@ import { WatchService } from './clients/watch-service.ts';
 import { DEFAULT_AUTH, peerAddressOf } from './config.ts';
 import type { MemberContext } from './context.ts';
 import { Driver } from './driver.ts';
-import { FITNESS_LIMITS, MEMBER_LIMITS, MEMORY_LIMITS } from './limits.ts';
+import { failureOf } from './failure.ts';
+import { FITNESS_LIMITS, MEMBER_LIMITS, MEMORY_LIMITS, REPAIR_LIMITS } from './limits.ts';
 import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
 import { FollowerLog } from './log/follower-log.ts';
@@ -309,14 +310,16 @@ export function makeDriver(context: MemberContext): Driver {
     onTick: () => events.onTick(),
     keepChunks: (chunks) => context.snapshots.keep(chunks),
     install: (meta) => install(context, meta),
-    readChunk: (wanted) =>
-      context.snapshotSender.read(wanted).catch((error: unknown) => {
+    readChunk: async (wanted) => {
+      if (member.fenced !== undefined) return undefined; // it leads until its next tick
+      return context.snapshotSender.read(wanted).catch((error: unknown) => {
         events.report({ type: 'snapshotFailed', reason: messageOf(error) });
         return undefined; // Raft retries the read later
-      }),
+      });
+    },
     readEntries: (wanted) => context.followerLog.read(wanted),
     isBacklogged: () => isBacklogged(context),
-    onFailure: (error) => events.onFailure(error),
+    onFailure: (error) => events.fail(failureOf(error)),
   });
 }
 
@@ -392,6 +395,7 @@ async function install(context: MemberContext, meta: SnapshotMeta): Promise<void
   context.scrubber.replaced();
   events.setPeers();
   events.onAlarms();
+  events.unfence();
   events.report({ type: 'snapshotInstalled', index: meta.index, durationMs: io.clock.nowMs() - startMs });
 }
 
@@ -420,6 +424,7 @@ export function makeSnapshotReceiver(context: MemberContext): SnapshotReceiver {
       member.budget.plan.callBytes / 4,
       config.valueCacheBytes ?? Number.POSITIVE_INFINITY,
     ),
+    sendingMs: REPAIR_LIMITS.sendingElectionTimeouts * member.times.electionMs,
     onProgress: (index, doneBytes) => events.report({ type: 'snapshotReceiving', index, doneBytes }),
     onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
   });

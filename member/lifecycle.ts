@@ -21,7 +21,7 @@ export function announceStart(context: MemberContext): void {
   });
   damage.listen((error) => {
     checkpointer.damaged();
-    events.fence(damageText(error));
+    events.fence(error.message);
   });
 }
 
@@ -40,6 +40,7 @@ export async function stopComponents(
   context.watches.stop();
   if (isClean) await context.checkpointer.settle(isDriven);
   await Promise.all([isDriven, context.peers.close(), context.replica.stop(), context.founding.amended]);
+  await context.repair.stop();
   await context.compactor.stop();
   await context.followerLog.stop();
   await context.reclaimer.stop();
@@ -49,8 +50,4 @@ export async function stopComponents(
   await context.checkpointer.stop({ saves: isClean });
   await opened.wal.close().catch(() => undefined);
   await opened.backends.close().catch(() => undefined);
-}
-
-function damageText(error: Error): string {
-  return `${error.message}. Start this member again: it then takes its state from another one`;
 }

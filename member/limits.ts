@@ -139,9 +139,6 @@ export const MEMBER_LIMITS = {
   longReadRestMs: 50,
   /** Maximum concurrent etcd snapshots, each of which pins old data on disk. More fail with TOO_MANY_REQUESTS. */
   maxEtcdSnapshots: 4,
-  /** The chunk size and per-chunk timeout when a member with a damaged backend fetches another member's state. */
-  rebuildChunkBytes: 512 * 1024,
-  rebuildCallTimeoutMs: 30_000,
   /** How long a peer may take to compute its hash for a corruption check. */
   hashCallTimeoutMs: 30_000,
   /**
@@ -257,6 +254,23 @@ export const FOLLOWER_LOG_LIMITS = {
   /** No more is read while the follower has this much to apply. It is asked again after the pause. */
   unappliedBytes: 32 * 1024 * 1024,
   unappliedPauseMs: 20,
+} as const;
+
+/** How a member with a damaged state copies another member's (`log/repair.ts`). */
+export const REPAIR_LIMITS = {
+  /** The size of a chunk, and the timeout of its call. */
+  chunkBytes: 512 * 1024,
+  callTimeoutMs: 30_000,
+  /** How often a member whose state is older than this one's is asked, and the pause in between. */
+  behindTries: 5,
+  behindPauseMs: 200,
+  /** How often a download begins again when its snapshot is gone. */
+  maxRestarts: 2,
+  /** The wait after an attempt that has failed, and after a repair, whose cause may recur. */
+  afterFailure: { firstMs: 500, longestMs: 30_000 },
+  afterRepair: { firstMs: 2000, longestMs: 3_600_000 },
+  /** No attempt begins for this many election timeouts after a chunk of the leader's own snapshot. */
+  sendingElectionTimeouts: 10,
 } as const;
 
 /** How a member compares itself with its peers (`background/fitness.ts`). */

@@ -1,4 +1,5 @@
 import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
+import { DiskError } from '../io/interfaces.ts';
 import { AlarmType, type Member as MemberRecord } from '../proto/gen/etcd.ts';
 import type { Entry, Message, SoftState } from '../raft/types.ts';
 import { followsEtcd } from '../storage/machine/commands/takeover.ts';
@@ -26,6 +27,7 @@ export class MemberEvents {
   #isLearner = false;
   #isRemoved = false;
   #fenced: string | undefined;
+  #raising: Promise<void> | undefined;
 
   constructor(context: MemberComponents) {
     this.#context = context;
@@ -60,13 +62,24 @@ export class MemberEvents {
     void this.#context.member.abandon().then(() => this.#end(event));
   }
 
-  /** Fences the member because its state is corrupt. It raises an alarm and no longer serves clients or leads. */
+  /** Fences the member because its state is corrupt. It raises an alarm, and neither serves nor leads until `unfence`. */
   fence(reason: string): void {
     if (this.#fenced !== undefined || this.#context.member.isStopping) return;
     this.#fenced = reason;
     this.report({ type: 'fenced', reason });
     this.#context.watches.stop();
-    void this.#raiseCorrupt();
+    this.#raising ??= this.#raiseCorrupt().finally(() => {
+      this.#raising = undefined;
+    });
+  }
+
+  /** Called when a snapshot has replaced the state. The alarm ends with the next vote on the state's hash. */
+  unfence(): void {
+    const reason = this.#fenced;
+    if (reason === undefined) return;
+    this.#fenced = undefined;
+    this.#context.checkpointer.repaired();
+    this.#context.repair.installed(reason);
   }
 
   /** Steps down in favour of the most up-to-date follower. Called only on a tick, never during a Ready. */
@@ -75,8 +88,10 @@ export class MemberEvents {
     this.report({ type: 'steppedDown', reason, waitedMs });
   }
 
+  /** Stops the member, unless the error is damage to its backend, which a repair replaces. */
   onFailure(error: unknown): void {
-    this.fail(failureOf(error));
+    if (error instanceof DiskError && error.code === 'CORRUPT') this.#context.opened.damage.report(error);
+    else this.fail(failureOf(error));
   }
 
   /**
@@ -127,7 +142,7 @@ export class MemberEvents {
   async #raiseCorrupt(): Promise<void> {
     const member = this.#context.member;
     const change = { memberID: member.id, alarm: AlarmType.CORRUPT, active: true, automatic: true };
-    while (member.isRunning) {
+    while (member.isRunning && this.#fenced !== undefined) {
       const isKnown = member.machine.alarms(AlarmType.CORRUPT).some(({ memberID }) => memberID === member.id);
       if (!isKnown) await member.propose({ case: 'alarm', alarm: change }, member.deadline()).catch(() => undefined);
       await pause(member.io.clock, member.times.electionMs);
@@ -200,6 +215,7 @@ export class MemberEvents {
     this.#context.scrubber.tick();
     this.#context.followerLog.check();
     this.#leaveLeadership();
+    this.#context.repair.tick();
     this.#context.slowness.tick();
     this.#context.keeper.tick();
     slowDisk.tick();
@@ -219,5 +235,5 @@ export class MemberEvents {
 
 function divergenceText({ mark, own, majority }: Divergence): string {
   const hex = (hash: number): string => hash.toString(16).padStart(8, '0');
-  return `its state differs from that of the majority: at index ${mark} its hash was ${hex(own)}, theirs ${hex(majority)}. Start it again: it then takes the state of another member`;
+  return `its state differs from that of the majority: at index ${mark} its hash was ${hex(own)}, theirs ${hex(majority)}`;
 }

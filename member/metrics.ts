@@ -167,11 +167,7 @@ export class MemberMetrics {
         'Whether this member is fenced: its state is corrupt and it serves no clients.',
         isFenced ? 1 : 0,
       ),
-      counter(
-        'keelson_backend_rebuilt_total',
-        'Times that a damaged backend was replaced at the start.',
-        this.#rebuilt,
-      ),
+      counter('keelson_backend_rebuilt_total', 'Times that a damaged backend was replaced.', this.#rebuilt),
       counter(
         'keelson_snapshots_refused_total',
         'Received snapshots that were rejected as damaged.',

@@ -22,11 +22,15 @@ export type MemberEvent =
   /** The member's name and client URLs are published to the cluster. */
   | { readonly type: 'published' }
   | { readonly type: 'repaired'; readonly tornBytes: number }
-  /** A damaged backend was moved aside and replaced with another member's state. */
+  /** A fenced member has begun to copy another member's state. */
+  | { readonly type: 'rebuilding'; readonly from: bigint; readonly index: number }
+  /** It could not, and stays fenced. */
+  | { readonly type: 'rebuildDelayed'; readonly reason: string; readonly retryMs: number }
+  /** A damaged backend was replaced with another member's state. One that did not open was moved to `aside`. */
   | {
       readonly type: 'rebuilt';
       readonly reason: string;
-      readonly aside: string;
+      readonly aside?: string;
       readonly from: bigint;
       readonly index: number;
     }

@@ -4,7 +4,7 @@ import { COMMAND_FORMAT } from '../proto/command.ts';
 import { LocalCluster, promoteHere } from './clients/local-cluster.ts';
 import type { ProposalData } from './clients/pending.ts';
 import type { Position } from './clients/proposals.ts';
-import { MEMBER_LIMITS } from './limits.ts';
+import { REPAIR_LIMITS } from './limits.ts';
 import type { LocalMember } from './local-member.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { keptData, typeFromWire, typeToWire } from './peers/message-codec.ts';
@@ -106,7 +106,7 @@ export async function answerPeer(member: LocalMember, call: Other): Promise<Peer
     case 'snapshotRead': {
       member.assertServing(); // a fenced member must not pass on its state
       const { index, offset, maxBytes, minIndex } = call.snapshotRead;
-      const wanted = { index: index as Index, offset, maxBytes: Math.min(maxBytes, MEMBER_LIMITS.rebuildChunkBytes) };
+      const wanted = { index: index as Index, offset, maxBytes: Math.min(maxBytes, REPAIR_LIMITS.chunkBytes) };
       const part = await member.readSnapshot({ ...wanted, minIndex: minIndex as Index });
       if (part === undefined) throw new StoreError('UNKNOWN', `the snapshot at index ${index} no longer exists`);
       return { case: 'snapshotRead', snapshotRead: part };

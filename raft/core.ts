@@ -104,7 +104,7 @@ export class Core {
 
   /** Reports whether this member may campaign: it is a voter and has no snapshot waiting to be installed. */
   isPromotable(): boolean {
-    return isVoter(this.configuration, this.id) && this.log.applied >= this.log.snapshotIndex;
+    return isVoter(this.configuration, this.id) && !this.log.isInstalling;
   }
 
   /**

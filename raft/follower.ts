@@ -42,7 +42,7 @@ export function onSnapshotChunk(core: Core, message: Chunk): void {
   if (meta.index <= log.commit) {
     core.receiver = undefined;
     acknowledgeUpTo(core, message.from, log.commit);
-  } else {
+  } else if (!log.isInstalling) {
     collect(core, message);
   }
 }
@@ -141,6 +141,22 @@ export function onSnapshotChecked(core: Core, meta: SnapshotMeta, isWhole: boole
     core.send({ type: 'snapshot-chunk-response', to: leader, index: meta.index, nextOffset: 0, rejected: true });
   } else if (meta.index > core.log.commit) restore(core, leader, receiver.meta);
   else acknowledgeUpTo(core, leader, core.log.commit);
+}
+
+/** See `RaftNode.adoptSnapshot`. */
+export function adoptSnapshot(core: Core, meta: SnapshotMeta, term: Term): boolean {
+  const { log } = core;
+  const isInLog = log.termOf(meta.index) === meta.term;
+  if (log.isInstalling || meta.index < log.applied || (!isInLog && meta.index <= log.commit)) return false;
+  // A leader of an earlier term may lack entries that the snapshot covers, so none of its appends may follow it.
+  if (term > core.term || core.role !== 'follower') core.becomeFollower(Math.max(term, core.term) as Term, NO_MEMBER);
+  core.receiver = undefined;
+  core.outbox.snapshotChunks = [];
+  if (isInLog) log.skipTo(meta.index);
+  else log.restore(meta.index, meta.term);
+  core.configuration = configurationOf(meta.conf);
+  core.outbox.snapshot = meta;
+  return true;
 }
 
 function restore(core: Core, leader: MemberId, meta: SnapshotMeta): void {

@@ -87,6 +87,11 @@ export class RaftLog {
     return this.#snapshotIndex;
   }
 
+  /** Whether the state machine has yet to load the snapshot with which the log begins. */
+  get isInstalling(): boolean {
+    return this.#applied < this.#snapshotIndex;
+  }
+
   /** The compacted entries that are still on disk. */
   get stored(): StoredLog {
     return this.#stored;
@@ -192,6 +197,17 @@ export class RaftLog {
     for (const write of this.#writes) write.last = Math.min(write.last, index) as Index;
   }
 
+  /** Replaces the entries up to `index`, which must not be behind the applied one, with a snapshot of the same term. */
+  skipTo(index: Index): void {
+    this.commitTo(index);
+    this.#stored = new StoredLog(index, this.termOf(index) as Term);
+    if (index > this.#snapshotIndex) this.#dropUpTo(index);
+    this.#applied = Math.min(this.#applied, index - 1) as Index;
+    this.#handedOut = index;
+    this.#stable = Math.max(this.#stable, index) as Index;
+    this.#handedToDisk = Math.max(this.#handedToDisk, index) as Index;
+  }
+
   /** Moves the entries up to and including `index`, which must be applied, to `stored`. */
   compact(index: Index): void {
     if (index <= this.#snapshotIndex) return;
@@ -269,7 +285,7 @@ export class RaftLog {
   }
 
   #handOutLimit(): Index {
-    return Math.min(this.#commit, this.#stable) as Index;
+    return this.isInstalling ? this.#handedOut : (Math.min(this.#commit, this.#stable) as Index);
   }
 
   #truncateFrom(index: Index): void {

@@ -5,7 +5,7 @@ import { campaign, onOwnVotePersisted } from './candidate.ts';
 import { decodeConfChange, encodeConfChange } from './conf-change.ts';
 import { Core } from './core.ts';
 import { step } from './dispatch.ts';
-import { onSnapshotChecked } from './follower.ts';
+import { adoptSnapshot, onSnapshotChecked } from './follower.ts';
 import {
   appendProposals,
   onConfigurationChanged,
@@ -91,6 +91,10 @@ class Node implements RaftNode {
   get holdsBackReads(): boolean {
     const core = this.#core;
     return core.leadership !== undefined && holdsBackReads(core, core.leadership);
+  }
+
+  get isInstalling(): boolean {
+    return this.#core.log.isInstalling;
   }
 
   get hasNews(): boolean {
@@ -247,6 +251,10 @@ class Node implements RaftNode {
 
   snapshotChecked(meta: SnapshotMeta, options: { readonly isWhole: boolean }): void {
     onSnapshotChecked(this.#touched, meta, options.isWhole);
+  }
+
+  adoptSnapshot(meta: SnapshotMeta, term: Term): boolean {
+    return adoptSnapshot(this.#touched, meta, term);
   }
 
   reportGone(member: MemberId): void {

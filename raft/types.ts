@@ -171,7 +171,7 @@ export interface Ready {
   }[];
   /**
    * A complete, verified snapshot whose chunks were all in earlier Readys. Replace the state machine with it, then call
-   * applied(meta.index). It also replaces the whole log: step 2 persists its marker before `entries`, so that after a
+   * applied(meta.index). It also replaces the log up to its index: step 2 persists its marker before `entries`, so that after a
    * crash before step 4 the installation can be finished from the received file.
    */
   readonly snapshot: SnapshotMeta | undefined;
@@ -259,6 +259,8 @@ export interface RaftNode {
   logBytesAfter(index: Index): number;
   /** Whether a read round was sent to only some voters. If so, call hurryReads() soon. */
   readonly holdsBackReads: boolean;
+  /** Whether a snapshot has replaced the log, and is not applied yet. */
+  readonly isInstalling: boolean;
   /** False if ready() is known to return nothing. */
   readonly hasNews: boolean;
   tick(): void;
@@ -301,6 +303,12 @@ export interface RaftNode {
    * last chunk.
    */
   snapshotChecked(meta: SnapshotMeta, options: { readonly isWhole: boolean }): void;
+  /**
+   * Replaces the state machine with a verified snapshot that the driver has fetched itself: the next Ready carries it
+   * as `snapshot`. Later entries stay in the log and are handed out again. `term` is the term of its source, read after
+   * the snapshot was taken. Returns false, and changes nothing, if it is behind the applied index or `isInstalling`.
+   */
+  adoptSnapshot(meta: SnapshotMeta, term: Term): boolean;
   /** Reports that the transport recently failed to reach `member`. */
   reportUnreachable(member: MemberId): void;
   /**

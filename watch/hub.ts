@@ -272,7 +272,7 @@ export class WatchHub {
 
   /** Called after a snapshot has replaced the store. Watchers then catch up from the backend. */
   reset(revision: number, compactRevision: number): void {
-    assert(revision >= this.#revision, 'a snapshot must not lower the revision');
+    assert(revision >= this.#revision || this.#streams.size === 0, 'a snapshot must not lower the revision');
     this.#offerPublished();
     const offered = this.#revision + 1;
     for (const stream of this.#streams) {

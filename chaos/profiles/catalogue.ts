@@ -17,6 +17,7 @@ import { nameService } from './name-service.ts';
 import type { ProfileName } from './names.ts';
 import type { Profile } from './profile.ts';
 import { reconfigured } from './reconfigured.ts';
+import { repairs } from './repairs.ts';
 import { rot } from './rot.ts';
 import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
@@ -46,6 +47,7 @@ export const PROFILES = {
   minority,
   'name-service': nameService,
   reconfigured,
+  repairs,
   rot,
   'degraded-master': degradedMaster,
   'degraded-masters': degradedMasters,

@@ -29,6 +29,7 @@ export const PROFILE_NAMES = [
   'name-service',
   'declared',
   'sequences',
+  'repairs',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

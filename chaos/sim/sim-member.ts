@@ -99,6 +99,8 @@ export class SimMember {
    * start while no other member has one for it.
    */
   isRotten = false;
+  /** Whether its database was ever damaged. A start may find the alarm or the mark even after the repair. */
+  wasDamaged = false;
   /** Whether an operator has requested its removal, which may not have taken effect yet. */
   isLeaving = false;
   /** Whether the member has been removed. It never starts again. */
@@ -185,7 +187,7 @@ export class SimMember {
   }
 
   /** Makes all writes to its database fail, or none. */
-  failBackend(code: 'IO' | 'NO_SPACE' | undefined): void {
+  failBackend(code: 'IO' | 'NO_SPACE' | 'CORRUPT' | undefined): void {
     this.#backends.fail(code);
     this.#isBackendFailing = code !== undefined;
   }
@@ -193,7 +195,7 @@ export class SimMember {
   /** Flips a bit in its database while it is off. Returns false if the database is empty. */
   rotBackend(prng: Prng): boolean {
     if (!this.isDown || this.#backends.rot(prng, () => true) === undefined) return false;
-    this.isRotten = true;
+    this.isRotten = this.wasDamaged = true;
     return true;
   }
 

@@ -32,9 +32,6 @@ const PROGRESS_INTERVAL_MS = 700;
 /** Number of timers between two samples of the Raft state. */
 const TIMERS_PER_SAMPLE = { busy: 25, quiet: 400 };
 
-/** Virtual milliseconds until an operator follows the instructions of a member that has fenced itself. */
-const OPERATOR_LOOKS_MS = 1000;
-
 /** Virtual milliseconds between two polls of a condition. */
 const PROBE_MS = 5;
 
@@ -238,11 +235,12 @@ export class World {
     this.#stop();
   }
 
-  /** Reports whether all members have applied the same entries and there is one leader. */
+  /** Reports whether all members have applied the same entries, none is fenced, and there is one leader. */
   isSettled(): boolean {
     const statuses = this.present.map((member) => member.running?.member.raftStatus());
     const [first] = statuses;
     if (first === undefined || first.leader === 0n) return false;
+    if (this.present.some(({ running }) => running?.member.fenced !== undefined)) return false;
     return statuses.every(
       (s) =>
         s !== undefined &&
@@ -347,7 +345,10 @@ export class World {
     if (event.type === 'leaderChanged' && run.member !== undefined && !run.isOver)
       this.#sampleOne(member.name, run as ActiveRun);
     if (event.type === 'rebuilt' || event.type === 'snapshotInstalled') member.isRotten = false;
+    // The fence has ended the recorder's watch.
+    if (event.type === 'rebuilt' && event.aside === undefined) void recordRun(this, member, run as ActiveRun);
     if (event.type === 'forgotten' && member.hasChangedDisks) member.isTainted = true;
+    if (event.type === 'fenced' && member.wasDamaged && !event.reason.includes('differs')) return;
     if (!ENDS.has(event.type) || !('reason' in event || event.type === 'removed')) return;
     if (event.type === 'removed') {
       if (member.program !== undefined) return; // The program decides what follows.
@@ -355,21 +356,10 @@ export class World {
       else this.violations.push(`${member.name} was removed, which no client had asked for`);
     } else if (!this.#isExcused(member, run, event.reason))
       this.violations.push(`${member.name} ${event.type}: ${event.reason}`);
-    if (event.type === 'fenced') {
-      // The member continues, but serves no clients. It cannot repair its disk while it runs, so an operator follows
-      // the instructions in its message.
-      if (member.isRotten) this.clock.after(OPERATOR_LOOKS_MS, () => this.#restart(member, run));
-      return;
-    }
+    if (event.type === 'fenced') return; // it repairs itself
     this.clock.after(0, () => {
       if (member.run === run) member.crash('process');
     });
-  }
-
-  #restart(member: SimMember, run: MemberRun): void {
-    if (member.run !== run) return;
-    member.crash('process');
-    member.start();
   }
 
   #isExcused(member: SimMember, run: MemberRun, reason: string): boolean {

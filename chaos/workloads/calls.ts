@@ -1,4 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { KvInput } from '../models/kv.ts';
 import type { Call } from '../sim/records.ts';
 import type { ActiveRun, MemberClient, SimMember } from '../sim/sim-member.ts';
@@ -64,6 +65,8 @@ export async function attempt<T>(
   const work = act(run.client).catch((error: unknown) => {
     // No client receives a response of a dead process.
     if (run.isOver || run.isExcused || at.isTainted) return undefined;
+    if (at.wasDamaged && (error instanceof StoreError || error instanceof DiskError) && error.code === 'CORRUPT')
+      return undefined;
     if (!(error instanceof StoreError) || NEVER.has(error.code))
       world.violations.push(`client ${client}: ${error instanceof Error ? error.stack : String(error)}`);
     return undefined;

@@ -34,7 +34,7 @@ groups:
       - alert: KeelsonMemberFenced
         expr: keelson_fenced{job=~"etcd|.+/.*keelson.*"} == 1
         labels: { severity: critical }
-        annotations: { summary: 'Member {{ $labels.instance }} found its data to be wrong: start it again' }
+        annotations: { summary: 'Member {{ $labels.instance }} found its data to be wrong, and serves no clients until it has copied another member''s' }
       - alert: KeelsonBackupBehind
         expr: keelson_backup_lag_seconds{job=~"etcd|.+/.*keelson.*"} > 60
         for: 2m

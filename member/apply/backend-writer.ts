@@ -15,7 +15,7 @@ export interface BackendWriterOptions {
   readonly onWritten: (durationMs: number) => void;
   /** Called when a row that must exist is missing. */
   readonly onDamage: (error: DiskError) => void;
-  /** Called when the backend fails. The member must stop. */
+  /** Called when a write fails. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -43,6 +43,8 @@ export class BackendWriter {
   /** Settles when a snapshot has replaced the backend. */
   #replacing: Promise<void> | undefined;
   #stopped = false;
+  /** Whether a write has failed. No more are made to that backend. */
+  #hasFailed = false;
   #isAside = false;
   #size: BackendSize = { totalBytes: 0, liveBytes: 0 };
   /** The highest index that a caller waits for. */
@@ -184,6 +186,7 @@ export class BackendWriter {
     });
     await this.#inProgress;
     const { machine, backend } = await load();
+    this.#hasFailed = false;
     this.#backend = backend;
     this.#machine = machine;
     this.#writtenRevision = machine.revision;
@@ -253,6 +256,7 @@ export class BackendWriter {
       this.#cancelPause !== undefined ||
       this.#replacing !== undefined ||
       this.#isAside ||
+      this.#hasFailed ||
       this.#stopped ||
       this.#machine.applied > this.#persisted
     )
@@ -279,7 +283,7 @@ export class BackendWriter {
       this.#settle(index);
       onWritten(clock.nowMs() - startMs);
     } catch (error) {
-      this.#stopped = true;
+      this.#hasFailed = true;
       onFailure(error);
     }
   }

@@ -54,7 +54,11 @@ export class Replica {
   #queue: Entry[] = [];
   #busy = false;
   #stopped = false;
-  #idle: (() => void)[] = [];
+  /** Set while no entry may be applied: on request, or after one has failed. Replacing the machine clears both. */
+  #isHeld = false;
+  #hasFailed = false;
+  /** Counts the replacements. A run of an earlier one may still be waiting for its backend, and has no effect. */
+  #generation = 0;
   #compacting = false;
   #compactedTo: Revision;
   #follower: ReplicaFollower | undefined;
@@ -98,19 +102,30 @@ export class Replica {
     for (const entry of entries) this.#queue.push(entry);
     if (this.#busy) return;
     this.#busy = true;
-    if (later === undefined) void this.#run();
-    else later(() => void this.#run());
+    const generation = this.#generation;
+    if (later === undefined) void this.#run(generation);
+    else later(() => void this.#run(generation));
   }
 
-  /** Resolves when all queued entries are applied. */
-  idle(): Promise<void> {
-    return this.#busy ? new Promise((resolve) => this.#idle.push(resolve)) : Promise.resolve();
+  /** Applies no more entries until `resume` or `replace`. */
+  hold(): void {
+    this.#isHeld = true;
   }
 
-  /** Switches to the machine and backend that `load` returns, for a snapshot that covers everything applied so far. */
+  resume(): void {
+    this.#isHeld = false;
+    this.push([]);
+  }
+
+  /**
+   * Switches to the machine and backend that `load` returns, for a snapshot that covers everything applied so far. The
+   * queued entries are dropped.
+   */
   async replace(load: () => Promise<{ readonly machine: Machine; readonly backend: Backend }>): Promise<void> {
-    await this.idle();
+    this.#generation++;
+    this.#queue = [];
     const machine = await this.writer.replace(load);
+    this.#busy = this.#isHeld = this.#hasFailed = false;
     this.#machine = machine;
     this.#compactedTo = machine.compactRevision;
     this.#follower?.replaced();
@@ -136,34 +151,38 @@ export class Replica {
     await this.writer.stop();
   }
 
-  async #run(): Promise<void> {
+  async #run(generation: number): Promise<void> {
     try {
-      for (;;) {
+      while (this.#queue.length > 0 && this.#mayApply(generation)) {
         const batch = this.#queue;
-        if (batch.length === 0 || this.#stopped) break;
         this.#queue = [];
-        await this.#applyAll(batch);
+        await this.#applyAll(batch, generation);
       }
     } catch (error) {
-      this.#stopped = true;
+      if (generation !== this.#generation) return;
+      this.#hasFailed = true;
       this.#options.onFailure(error);
     }
-    this.#busy = false;
-    const idle = this.#idle;
-    this.#idle = [];
-    for (const resolve of idle) resolve();
+    if (generation === this.#generation) this.#busy = false;
   }
 
-  async #applyAll(batch: readonly Entry[]): Promise<void> {
+  #mayApply(generation: number): boolean {
+    return !this.#stopped && !this.#isHeld && !this.#hasFailed && generation === this.#generation;
+  }
+
+  async #applyAll(batch: readonly Entry[], generation: number): Promise<void> {
     const values = new EntryValues(this.#machine, this.#valueOptions);
-    for (let i = 0; i < batch.length && !this.#stopped; ) {
+    let i = 0;
+    while (i < batch.length && this.#mayApply(generation)) {
       const input = this.writer.isFull ? this.writer.waitForCapacity() : values.prepare(batch, i);
       if (input instanceof Promise) {
         this.#report();
         await input;
       } else this.#applyOne(batch[i++] as Entry, input);
     }
-    if (!this.#stopped) this.#report();
+    if (this.#stopped || generation !== this.#generation) return;
+    if (i < batch.length) this.#queue = batch.slice(i).concat(this.#queue);
+    this.#report();
   }
 
   #applyOne(entry: Entry, input: EntryInput): void {

@@ -10,7 +10,7 @@ import type { LocalMember } from '../local-member.ts';
 import { freeBytesAt } from '../member-io.ts';
 import type { MemberEvent } from '../observer.ts';
 import { CheckpointFile, removeCheckpoint } from '../start/checkpoint.ts';
-import { markDamaged } from '../start/marks.ts';
+import { damageMarkPath, markDamaged } from '../start/marks.ts';
 import type { OpenedMember } from '../start/startup.ts';
 
 /**
@@ -112,6 +112,13 @@ export class Checkpointer {
     this.#isDamaged = true;
     const { io, config } = this.#member;
     void this.#serially(() => removeCheckpoint(io.disk, config.dataDir)).catch(() => undefined);
+  }
+
+  /** Called when the damaged backend is replaced. If its mark stays, the next start repairs the member again. */
+  repaired(): void {
+    this.#isDamaged = false;
+    const { io, config } = this.#member;
+    void this.#serially(() => io.disk.removeTree(damageMarkPath(config))).catch(() => undefined);
   }
 
   /** Makes the next start distrust the backend. From the other rows, it could not detect that one is missing. */

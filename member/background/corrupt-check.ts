@@ -100,5 +100,5 @@ export class CorruptCheck {
 }
 
 function outvotedText(revision: number): string {
-  return `the rows of its backend up to revision ${revision} differ from those of the majority. Start it again: it then takes the state of another member`;
+  return `the rows of its backend up to revision ${revision} differ from those of the majority`;
 }

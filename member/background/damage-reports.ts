@@ -15,9 +15,4 @@ export class DamageReports {
     this.#listener = listener;
     if (this.#first !== undefined) listener(this.#first);
   }
-
-  /** Discards the earlier report, because the damaged backend is no longer in use. */
-  forget(): void {
-    this.#first = undefined;
-  }
 }

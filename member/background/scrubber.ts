@@ -100,13 +100,11 @@ export class Scrubber {
     }
   }
 
-  /**
-   * Stops scrubbing after an error, and reports it. CLOSED is ignored, because another backend is current by the next
-   * tick. CORRUPT is not reported here, because the backend does that.
-   */
+  /** Ends the pass, and reports its error. CLOSED is ignored, because another backend is current by the next tick. */
   #onError(error: unknown): void {
     if (error instanceof DiskError && error.code === 'CLOSED') return;
-    this.#stopped = true;
-    if (!(error instanceof DiskError && error.code === 'CORRUPT')) this.#options.onFailure(error);
+    this.#pass = undefined;
+    this.#nextPassMs = this.#options.clock.nowMs() + this.#options.limits.scrubEveryMs;
+    this.#options.onFailure(error);
   }
 }

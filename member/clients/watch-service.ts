@@ -114,6 +114,12 @@ export class WatchService {
 
   /** Called after a snapshot has replaced the store. */
   reset(revision: Revision, compactRevision: Revision): void {
+    // The streams that a fence has stopped may have seen a wrong state, so they must not continue.
+    for (const stream of this.#stopped ? this.#wake.keys() : []) {
+      stream.endedBy ??= 'CORRUPT';
+      this.close(stream);
+    }
+    this.#stopped = false;
     this.#hub.reset(revision, compactRevision);
     this.#settle();
   }
@@ -130,7 +136,7 @@ export class WatchService {
     return () => void this.#tickListeners.delete(listener);
   }
 
-  /** Wakes every stream for the last time. */
+  /** Wakes every stream for the last time. New ones are served only after `reset`. */
   stop(): void {
     this.#stopped = true;
     for (const wake of this.#wake.values()) wake();

@@ -1,6 +1,7 @@
 import type { Index } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import type { SnapshotChunk } from '../../raft/snapshot.ts';
 import type { Ready, SnapshotMeta } from '../../raft/types.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import { type ReceivedSnapshot, SnapshotSink } from '../../storage/snapshots/sink.ts';
@@ -17,6 +18,8 @@ export interface SnapshotReceiverOptions {
   readonly replica: Replica;
   /** See IncomingStateOptions. */
   readonly cacheBytes: number;
+  /** The leader counts as sending for this long after a chunk. */
+  readonly sendingMs: number;
   readonly onProgress: (index: number, doneBytes: number) => void;
   /** Called when a received snapshot is rejected. */
   readonly onRefused: (error: SnapshotError) => void;
@@ -35,6 +38,8 @@ export class SnapshotReceiver {
   #refusal: SnapshotError | undefined;
   /** Serializes the work on the incoming snapshot. */
   #incoming: Promise<unknown> = Promise.resolve();
+  /** The calls of `keep` that have begun and ended, and when the last one ended. */
+  readonly #kept = { begun: 0, ended: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
@@ -47,6 +52,12 @@ export class SnapshotReceiver {
     return this.#state?.memoryBytes ?? 0;
   }
 
+  /** Whether a snapshot is arriving from the leader. */
+  get isLeaderSending(): boolean {
+    const { begun, ended, atMs } = this.#kept;
+    return begun > ended || this.#options.clock.nowMs() - atMs < this.#options.sendingMs;
+  }
+
   async #beginIncoming(): Promise<IncomingState> {
     const { backends, clock, onProgress } = this.#options;
     this.#onBytes = progressMeter(clock, (doneBytes) => onProgress(this.#sink.meta?.index ?? 0, doneBytes));
@@ -56,20 +67,52 @@ export class SnapshotReceiver {
 
   /** Stores received chunks, and verifies the snapshot after the last one. Errors: DiskError. */
   keep(chunks: Ready['snapshotChunks']): Promise<CheckedSnapshot | undefined> {
-    const kept = this.#incoming.then(async () => {
+    if (chunks.length === 0) return this.#serially(async () => undefined);
+    this.#kept.begun++;
+    return this.#serially(async () => {
       let checked: CheckedSnapshot | undefined;
       for (const chunk of chunks) checked = (await this.#keepOne(chunk)) ?? checked;
+      this.#kept.ended++;
+      this.#kept.atMs = this.#options.clock.nowMs();
       return checked;
     });
-    this.#incoming = kept.catch(() => undefined);
-    return kept;
+  }
+
+  /**
+   * Stores a snapshot that this member downloads, after `check` has accepted each chunk. `adopt` must arrange for
+   * `install`, or return false. The leader's chunks take precedence.
+   * Errors, after which the snapshot is discarded: those of `chunks` and `check`; SnapshotError; DiskError; UNKNOWN.
+   */
+  async fetch(
+    chunks: AsyncIterable<SnapshotChunk>,
+    { check, adopt }: { check(chunk: SnapshotChunk): Promise<void>; adopt(meta: SnapshotMeta): boolean },
+  ): Promise<void> {
+    const { begun } = this.#kept;
+    const isOwn = (): boolean => this.#kept.begun === begun;
+    try {
+      for await (const chunk of chunks) {
+        await check(chunk);
+        if (!isOwn()) break;
+        await this.#serially(() => this.#store(chunk));
+        if (chunk.done && isOwn() && adopt(chunk.meta)) return;
+      }
+      throw new StoreError('UNKNOWN', 'the log has moved past its snapshot');
+    } catch (error) {
+      if (isOwn()) await this.#serially(() => this.#forget());
+      throw error;
+    }
   }
 
   /** Called when `index` is applied. Discards any incoming snapshot at or below it. */
   applied(index: Index): void {
     if (!this.#isNeedless(index)) return;
-    const forgotten = this.#incoming.then(() => (this.#isNeedless(index) ? this.#forget() : undefined));
-    this.#incoming = forgotten.catch(() => undefined);
+    this.#serially(async () => (this.#isNeedless(index) ? this.#forget() : undefined)).catch(() => undefined);
+  }
+
+  #serially<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#incoming.then(work);
+    this.#incoming = done.catch(() => undefined);
+    return done;
   }
 
   #isNeedless(applied: Index): boolean {
@@ -83,12 +126,8 @@ export class SnapshotReceiver {
    */
   async #keepOne(chunk: Ready['snapshotChunks'][number]): Promise<CheckedSnapshot | undefined> {
     try {
-      if (chunk.offset === 0) await this.#forget();
-      await this.#sink.write(chunk);
-      this.#onBytes(chunk.data.length);
-      if (!chunk.done) return undefined;
-      this.#received = await this.#sink.finish();
-      return { meta: chunk.meta, isWhole: true };
+      await this.#store(chunk);
+      return chunk.done ? { meta: chunk.meta, isWhole: true } : undefined;
     } catch (error) {
       if (!(error instanceof SnapshotError)) throw error;
       this.#refusal ??= error; // keep the first error; later chunks fail too
@@ -96,6 +135,14 @@ export class SnapshotReceiver {
       this.#options.onRefused(this.#refusal);
       return { meta: chunk.meta, isWhole: false };
     }
+  }
+
+  /** Errors: SnapshotError, DiskError. */
+  async #store(chunk: SnapshotChunk): Promise<void> {
+    if (chunk.offset === 0) await this.#forget();
+    await this.#sink.write(chunk);
+    this.#onBytes(chunk.data.length);
+    if (chunk.done) this.#received = await this.#sink.finish();
   }
 
   /** Discards the incoming snapshot. There can be only one. */

@@ -3,18 +3,14 @@ import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
-import type { SnapshotMeta } from '../../raft/types.ts';
 import { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { IncomingBackend } from '../../storage/snapshots/incoming-backend.ts';
 import { type ReceivedSnapshot, SnapshotSink } from '../../storage/snapshots/sink.ts';
-import { SnapshotError } from '../../storage/snapshots/snapshot-error.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
-import { MEMBER_LIMITS } from '../limits.ts';
+import { downloadSnapshot } from '../log/snapshot-download.ts';
 import type { MemberIo } from '../member-io.ts';
 import { PeerDialog } from '../peers/dialog.ts';
 import { hex, type PeerIdentity } from '../peers/hello.ts';
-import { metaFromWire } from '../peers/message-codec.ts';
-import { resultOf } from '../peers/peers.ts';
 import { discoverCluster } from './join.ts';
 import type { MemberMetadata } from './metadata.ts';
 
@@ -38,7 +34,7 @@ export function isDamage(error: unknown): error is DiskError | StoreError {
 }
 
 /**
- * Replaces a damaged backend with another member's state, and keeps the damaged one aside. The member keeps its
+ * Replaces a backend that does not open with another member's state, and keeps it aside. The member keeps its
  * identity because its log is intact: the log has every vote and entry that it acknowledged, the received state is
  * committed, and later entries are replayed. The state must therefore reach at least `logStart`. Nothing is changed
  * until the whole snapshot is received and verified.
@@ -93,7 +89,10 @@ async function fetchSnapshot(
       try {
         const dialog = await PeerDialog.open(peerAddressOf(url), io, { self, to: ID });
         try {
-          return { snapshot: await download(dialog, sink, logStart), from: ID };
+          const ask: PeerDialog['ask'] = (question, timeoutMs) => dialog.ask(question, timeoutMs);
+          for await (const chunk of downloadSnapshot(ask, { clock: io.clock, minIndex: logStart }))
+            await sink.write(chunk);
+          return { snapshot: await sink.finish(), from: ID };
         } finally {
           dialog.close();
         }
@@ -104,30 +103,4 @@ async function fetchSnapshot(
     }
   }
   throw new StoreError('UNKNOWN', reasons.join('; ') || 'there is no other member');
-}
-
-/** Errors: StoreError of the other member, SnapshotError, DiskError. */
-async function download(dialog: PeerDialog, sink: Sink, logStart: Index): Promise<ReceivedSnapshot<IncomingBackend>> {
-  let meta: SnapshotMeta | undefined;
-  for (let offset = 0; ; ) {
-    const snapshotRead = {
-      index: meta?.index ?? 0,
-      offset,
-      maxBytes: MEMBER_LIMITS.rebuildChunkBytes,
-      minIndex: logStart,
-    };
-    const answer = await dialog.ask({ case: 'snapshotRead', snapshotRead }, MEMBER_LIMITS.rebuildCallTimeoutMs);
-    const part = resultOf(answer, 'snapshotRead').snapshotRead;
-    meta ??= metaFromWire(part.meta);
-    if (meta.index < logStart)
-      throw new StoreError(
-        'UNKNOWN',
-        `its state ends at index ${meta.index}, but the local log starts after ${logStart}`,
-      );
-    if (part.offset !== offset) throw new SnapshotError('OUT_OF_ORDER', 'incoming', `a part at ${part.offset}`);
-    await sink.write({ meta, offset, data: part.data });
-    offset += part.data.length;
-    if (part.done) return sink.finish();
-    if (part.data.length === 0) throw new SnapshotError('CORRUPT', 'incoming', 'an empty part that is not the last');
-  }
 }

@@ -303,8 +303,9 @@ function beginOpening(config: MemberConfig, io: MemberIo): Opening {
 }
 
 /**
- * Opens the backend and builds the machine from it. A state that is damaged, or that differs from the majority's, is
- * replaced with another member's. Errors: CORRUPT with a message for the operator.
+ * Opens the backend and builds the machine from it. If that fails for damage, it takes another member's state. With a
+ * state that loads but is known to be wrong, the member starts fenced, and repairs itself while it runs.
+ * Errors: CORRUPT with a message for the operator.
  */
 async function openState(
   config: MemberConfig,
@@ -313,30 +314,19 @@ async function openState(
 ): Promise<OpenedState> {
   const { identity, logStart } = log;
   const backendDir = backendPlace(config, io).dir;
-  const asItIs = await restoreState(config, io, log).catch((error: unknown) => {
+  const state = await restoreState(config, io, log).catch((error: unknown) => {
     if (!isDamage(error)) throw error;
     return error;
   });
-  let reason: string | undefined;
-  if (asItIs instanceof Error) reason = asItIs.message;
-  else {
-    reason = await whyNotToTrust(config, io, { ...asItIs, identity });
-    if (reason === undefined) return asItIs;
-    await asItIs.backends.close();
-  }
-  const again = { identity, logStart };
-  try {
+  if (state instanceof Error) {
     await removeCheckpoint(io.disk, config.dataDir);
-    const rebuilt = await rebuildBackend(config, io, { ...again, reason, backendDir });
+    const rebuilt = await rebuildBackend(config, io, { identity, logStart, reason: state.message, backendDir });
     await io.disk.removeTree(damageMarkPath(config));
-    return { ...(await restoreState(config, io, again)), rebuilt };
-  } catch (error) {
-    if (asItIs instanceof Error || !isDamage(error)) throw error;
-    // Start fenced: the member can still vote and append to its log, but serves no clients.
-    const fenced = await restoreState(config, io, again);
-    fenced.damage.report(new DiskError('CORRUPT', backendDir, reason));
-    return fenced;
+    return { ...(await restoreState(config, io, { identity, logStart })), rebuilt };
   }
+  const reason = await whyNotToTrust(config, io, { ...state, identity });
+  if (reason !== undefined) state.damage.report(new DiskError('CORRUPT', backendDir, reason));
+  return state;
 }
 
 /**
@@ -348,7 +338,7 @@ async function whyNotToTrust(
   state: OpenedState & { readonly identity: MemberMetadata },
 ): Promise<string | undefined> {
   const { identity, machine, backends } = state;
-  if (isAccused(machine, identity.memberId)) return 'a majority of the members has a different state';
+  if (isAccused(machine, identity.memberId)) return 'this member has the alarm CORRUPT';
   try {
     // An operator who forces a new cluster has chosen this state.
     if (config.forceNewCluster === true) await io.disk.removeTree(damageMarkPath(config));

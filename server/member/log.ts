@@ -11,6 +11,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'waitingForFounders',
   'fenced',
   'hashesDiffer',
+  'rebuildDelayed',
   'rebuilt',
   'snapshotRefused',
   'catchUpAbandoned',

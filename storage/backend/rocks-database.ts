@@ -40,6 +40,16 @@ export interface OpenDatabase {
 /** Paths that are open in this process. */
 const openPaths = new Set<string>();
 
+/** Databases that failed to close, by path. The binding keeps their files open until they are destroyed. */
+const unclosed = new Map<string, { destroy(): void }>();
+
+/** Deletes the database at `path` if it has failed to close, so that its disk space is freed. */
+export function destroyUnclosed(path: string): void {
+  const database = unclosed.get(path);
+  unclosed.delete(path);
+  database?.destroy();
+}
+
 let binding: Promise<Binding> | undefined;
 
 /** The column family of the other keyspaces under `revisionsApart`. Revisions are in the default column family. */
@@ -98,11 +108,13 @@ export async function openDatabase(
           await flush();
         } finally {
           openPaths.delete(path);
+          unclosed.set(path, revisions);
           try {
             if (isApart) others.close();
           } finally {
             revisions.close();
           }
+          unclosed.delete(path);
         }
       },
     };

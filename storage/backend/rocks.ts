@@ -20,7 +20,7 @@ import { DatabaseKeys } from './keyspaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 import { LookupQueue } from './lookup-queue.ts';
 import { removeDatabase } from './remove-database.ts';
-import { type OpenDatabase, openDatabase, type RocksOptions } from './rocks-database.ts';
+import { destroyUnclosed, type OpenDatabase, openDatabase, type RocksOptions } from './rocks-database.ts';
 import { toBackendError } from './rocks-error.ts';
 import { extentsIn, loneNewFiles } from './rocks-extents.ts';
 import { Checkpoints, removeCheckpoints } from './rocks-frozen.ts';
@@ -51,7 +51,10 @@ export async function openRocksBackend(
 export function rocksStore(disk: Disk, options: RocksOptions = {}): BackendStore {
   return {
     open: (path, order) => openRocksBackend(disk, path, order, options),
-    remove: (path) => removeDatabase(disk, path),
+    remove: async (path) => {
+      destroyUnclosed(path);
+      await removeDatabase(disk, path);
+    },
     rename: async (from, to) => {
       if (!(await disk.exists(from))) return;
       await disk.rename(from, to);

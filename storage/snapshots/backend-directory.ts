@@ -137,7 +137,7 @@ export class BackendDirectory {
       const former = this.#backend;
       this.#backend = next;
       this.#number = number;
-      await former.close();
+      await former.close().catch(() => undefined); // a damaged one cannot be flushed
       // The next start removes any leftovers.
       this.#removed = this.#store.remove(backendPath(this.#dir, number - 1)).catch(() => undefined);
       return next;

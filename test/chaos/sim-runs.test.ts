@@ -30,6 +30,13 @@ test('members keep their quorum while the name service fails', async () => {
   }
 });
 
+test('damaged members repair themselves', async () => {
+  for (const seed of variants(FIXED_SEEDS, 2)) {
+    const report = await runSeed(seed, { profile: 'repairs' });
+    assert.deepEqual(report.findings, [], `${replay(seed)} --profile repairs`);
+  }
+});
+
 test('declared members survive the steps of a chart', async () => {
   for (const seed of variants(FIXED_SEEDS, 4)) {
     const report = await runSeed(seed, { profile: 'declared' });

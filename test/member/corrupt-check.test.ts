@@ -54,15 +54,15 @@ test('a learner is checked against the voters, and its own hash does not count',
 });
 
 test(
-  'a row that was lost while the member was stopped: with the initial check it starts with the state of another one',
+  'a row that was lost while the member was stopped: with the initial check it takes the state of another one',
   TIMEOUT,
   async (t) => {
     const cluster = await running(t, 3, { ...NEVER, initial: true });
     const [damaged = ''] = cluster.names;
     await alter(cluster, damaged, withoutRow);
     await cluster.start(damaged);
-    const rebuilt = cluster.events.get(damaged)?.find((event) => event.type === 'rebuilt');
-    assert.ok(rebuilt?.type === 'rebuilt');
+    assert.notEqual(cluster.member(damaged).fenced, undefined);
+    const rebuilt = await until(() => cluster.events.get(damaged)?.find((event) => event.type === 'rebuilt'));
     assert.match(rebuilt.reason, /differ from those of the majority/);
     const all = { ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0', countOnly: true };
     assert.equal((await cluster.client(damaged).range(all)).count, KEYS);
@@ -93,23 +93,21 @@ for (const [what, change] of [
   ['changed', withAnotherValue],
 ] as const)
   test(
-    `a row that was ${what} at rest: the periodic check fences that member, and its next start repairs it`,
+    `a row that was ${what} at rest: the periodic check fences that member, which then repairs itself`,
     TIMEOUT,
     async (t) => {
       const cluster = await running(t, 3, { ...NEVER, everyMs: 300 });
       const [damaged = '', ...healthy] = cluster.names;
+      const repair = cluster.delayRepair(damaged);
       await alter(cluster, damaged, change);
       await cluster.start(damaged);
       await assertFencedAlone(cluster, damaged, healthy);
-      const { id: memberID, machine, replica } = cluster.member(damaged);
+      const { id: memberID } = cluster.member(damaged);
       const [other = ''] = healthy;
       await cluster.client(other).alarm({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.CORRUPT });
       await until(() => accused(cluster, other).includes(memberID)); // the member raises the alarm again
       await until(() => accused(cluster, damaged).includes(memberID));
-      await replica.writer.reached(machine.applied);
-      await cluster.kill(damaged);
-      await cluster.start(damaged);
-      assert.ok(cluster.events.get(damaged)?.some((event) => event.type === 'rebuilt'));
+      await repair();
       await assertTakesPart(cluster, damaged);
     },
   );
@@ -118,6 +116,7 @@ test('a row that was lost at rest is detected after a compaction, under concurre
   const cluster = await running(t, 3, { ...NEVER, compactedEveryMs: 100 });
   const [damaged = '', ...healthy] = cluster.names;
   await alter(cluster, damaged, withoutRow);
+  cluster.delayRepair(damaged);
   await cluster.start(damaged);
   let isWriting = true;
   const writing = (async () => {
@@ -240,6 +239,7 @@ async function assertFencedAlone(cluster: RealCluster, damaged: string, healthy:
 }
 
 async function assertTakesPart(cluster: RealCluster, name: string): Promise<void> {
+  await until(() => cluster.member(name).isServing);
   await until(() => cluster.names.every((each) => accused(cluster, each).length === 0));
   await cluster.client(name).put({ ...EMPTY_PUT_REQUEST, key: 'again' });
   assert.equal(cluster.member(name).fenced, undefined);

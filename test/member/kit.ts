@@ -51,6 +51,8 @@ export class RealCluster {
   readonly disks = new Map<string, Disk>();
   /** Per-member backend overrides; the default is RocksDB. */
   readonly backends = new Map<string, BackendStore>();
+  /** The free space that a member's disk reports; by default it is unknown. */
+  readonly freeBytes = new Map<string, number>();
   readonly #dir: string;
   readonly #joined = new Set<string>();
   readonly initial: InitialMember[];
@@ -109,7 +111,7 @@ export class RealCluster {
       const disk = this.disks.get(name);
       const backends = this.backends.get(name);
       const own = { ...(disk !== undefined && { disk }), ...(backends !== undefined && { backends }) };
-      const io = { ...realIo(events), ...own };
+      const io = { ...realIo(events), ...own, freeDiskBytes: async () => this.freeBytes.get(name) };
       this.members.set(name, await startMember(this.config(name), io));
     }
   }
@@ -131,6 +133,16 @@ export class RealCluster {
 
   auth(name: string): AuthClient {
     return localAuth(this.member(name));
+  }
+
+  /** Leaves a member too little disk space for a repair, until the returned function is called. */
+  delayRepair(name: string): () => Promise<Member> {
+    this.freeBytes.set(name, 40 * 2 ** 20);
+    return async () => {
+      this.freeBytes.delete(name);
+      await until(() => this.events.get(name)?.some(({ type }) => type === 'rebuilt'));
+      return this.member(name);
+    };
   }
 
   /** Kills a member: unwritten data is lost, and its clients are not notified. */

@@ -56,6 +56,7 @@ async function memberWith(puts: number) {
     backends,
     replica,
     cacheBytes: 200,
+    sendingMs: 0,
     onProgress: () => undefined,
     onRefused: ({ message }) => refused.push(message),
   });

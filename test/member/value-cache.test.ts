@@ -6,7 +6,7 @@ import type { KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
 import { FollowedRange } from '../../member/clients/followed-range.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import { storeOf } from '../../member/clients/planned-reads.ts';
-import { type Member, startMember } from '../../member/member.ts';
+import { startMember } from '../../member/member.ts';
 import type { MemberEvent } from '../../member/observer.ts';
 import {
   CompareTarget,
@@ -266,23 +266,18 @@ async function damaged(fault: 'a changed bit' | 'a missing row', limits: object 
   const name = cluster.names.find((each) => each !== leader) as string;
   for (let i = 0; i < 5; i++) await put(cluster.client(leader), i, i, 10_000);
   await until(() => cluster.events.get(name)?.some((event) => event.type === 'checkpointSaved' && event.revision >= 2));
+  const repair = cluster.delayRepair(name);
   const [backend, key] = [raw.get(name) as Backend, encodeRevisionKey(2, 0, false)];
   const [pack] = await backend.view().scan('revision', { from: key, to: keyBehind(key), limit: 1, maxBytes: 1 });
   const value = Uint8Array.from(pack?.value ?? [], (byte, i) => (i === 5000 ? byte ^ 1 : byte));
   await backend.write([
     fault === 'a missing row' ? { op: 'delete', space: 'revision', key } : { op: 'put', space: 'revision', key, value },
   ]);
-  const repair = async (): Promise<Member> => {
-    await cluster.kill(name);
-    await cluster.start(name);
-    assert.ok(cluster.events.get(name)?.some(({ type }) => type === 'rebuilt'));
-    return cluster.member(name);
-  };
   return { cluster, leader, name, repair };
 }
 
 for (const fault of ['a changed bit', 'a missing row'] as const) {
-  test(`${fault} is not served, and the next start repairs it`, TIMEOUT, async () => {
+  test(`${fault} is not served, and is repaired`, TIMEOUT, async () => {
     const { cluster, name, repair } = await damaged(fault);
     await assert.rejects(get(cluster.client(name), 0), { code: 'CORRUPT' });
     assert.notEqual(cluster.member(name).fenced, undefined);
@@ -290,10 +285,10 @@ for (const fault of ['a changed bit', 'a missing row'] as const) {
     assert.deepEqual((await until(() => get(client, 0).catch(() => undefined))).kvs.map(fillOf), [0]);
   });
 
-  test(`${fault} stops a member before an entry that depends on it`, TIMEOUT, async () => {
+  test(`${fault} fences a member before an entry that depends on it`, TIMEOUT, async () => {
     const { cluster, leader, name, repair } = await damaged(fault);
     const { header } = await cluster.client(leader).put({ ...EMPTY_PUT_REQUEST, key: nameOf(0), ignoreValue: true });
-    assert.equal((await cluster.member(name).ended).type, 'failed');
+    await until(() => cluster.member(name).fenced);
     assert.ok(cluster.member(name).machine.revision < (header?.revision ?? 0));
     const member = await repair();
     await until(() => member.machine.revision === header?.revision);

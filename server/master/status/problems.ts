@@ -52,8 +52,7 @@ export const PROBLEMS = {
   },
   corrupt: {
     alert: 'KeelsonMemberFenced',
-    actions: ['restart'],
-    remedy: 'read its log, and restart it to repair it from the other members',
+    remedy: 'it copies the data of another member by itself; if this lasts, follow rebuildDelayed in its log',
   },
   quota: { alert: 'EtcdQuotaLow', remedy: 'delete data, or raise --quota-backend-bytes' },
   'clock-skew': { alert: 'KeelsonClockSkew', remedy: 'synchronize the clocks' },
