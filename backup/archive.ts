@@ -3,7 +3,7 @@ import type { Random } from '../base/random.ts';
 import { ArchiveError, isUnreadable } from './archive-error.ts';
 import { headOf, type Objects } from './chains.ts';
 import { type Codec, THREADED_CODEC } from './format/codec.ts';
-import { type Address, NO_OWNER, seal, unseal } from './format/envelope.ts';
+import { type Address, NO_OWNER, newSecret, type Secret, seal, unseal } from './format/envelope.ts';
 import type { ArchiveKey } from './format/keys.ts';
 import {
   type Base,
@@ -206,6 +206,14 @@ export class Archive {
     return this.#write({ name, owner: timeline.id }, chunks);
   }
 
+  /** Stores an object that the caller seals, for example on another thread. */
+  writeSealed(
+    name: string,
+    sealed: (secret: Secret | undefined) => AsyncIterable<readonly Uint8Array[]>,
+  ): Promise<void> {
+    return this.store.put(name, flat(sealed(newSecret(this.#options.keys[0], this.#options.random))));
+  }
+
   /** Yields the verified chunks of an object. `content` is its stored form, if the caller downloads it. */
   async *read(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
     if (timeline.id === '') throw new ArchiveError('DAMAGED', `timeline ${timeline.number}: ${timeline.fault}`);
@@ -261,12 +269,14 @@ export class Archive {
   }
 
   #write(address: Address, chunks: Pieces): Promise<void> {
-    const { keys, random, codec } = this.#options;
     // The record of a timeline is too small to compress.
-    const isPlain = address.owner === NO_OWNER;
-    const sealing = { key: keys[0], random, codec: isPlain ? undefined : codec };
-    return this.store.put(address.name, seal(address, chunks, sealing));
+    const codec = address.owner === NO_OWNER ? undefined : this.#options.codec;
+    return this.writeSealed(address.name, (secret) => seal(address, chunks, { secret, codec }));
   }
+}
+
+async function* flat<T>(groups: AsyncIterable<readonly T[]>): AsyncGenerator<T, void> {
+  for await (const group of groups) yield* group;
 }
 
 export async function collect<T>(source: AsyncIterable<T>): Promise<readonly T[]> {

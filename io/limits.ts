@@ -1,5 +1,8 @@
 /** The limits of the I/O interfaces in io/node. */
 export const IO_LIMITS = {
+  /** The samples that show whether data compresses. Each is long enough to span an object and its repetition. */
+  compressionSamples: 4,
+  compressionSampleBytes: 12 * 1024,
   /** Above this many queued bytes, a connection's write() returns false until it has drained. */
   highWaterBytes: 4 * 1024 * 1024,
   /**

@@ -406,6 +406,7 @@ export function makeSnapshotSender(context: MemberContext): SnapshotSender {
     disk: io.disk,
     dir: `${config.dataDir}/snapshots`,
     clusterId,
+    budget: context.member.budget,
     replica: context.replica,
     isInLog: (index) => context.raft.termOf(index) !== undefined,
   });
@@ -483,6 +484,7 @@ export function makeScrubber({ member, events, replica, opened }: MemberContext)
   return new Scrubber({
     clock: member.io.clock,
     writer: replica.writer,
+    budget: member.budget,
     limits: member.limits,
     isVerified: opened.loaded.checkpoint === undefined,
     onEvent: (event) => events.report(event),

@@ -130,13 +130,6 @@ export const MEMBER_LIMITS = {
   /** Previous values that do not fit into memory are read again this often, before their watchers are cancelled. */
   catchUpRetries: 3,
   catchUpRetryMs: 1000,
-  /**
-   * While clients are waiting, a full backend scan runs for `longReadTurnMs`, then pauses for `longReadRestShare` times
-   * its running time, but at most `longReadRestMs`.
-   */
-  longReadTurnMs: 2,
-  longReadRestShare: 2,
-  longReadRestMs: 50,
   /** Maximum concurrent etcd snapshots, each of which pins old data on disk. More fail with TOO_MANY_REQUESTS. */
   maxEtcdSnapshots: 4,
   /** How long a peer may take to compute its hash for a corruption check. */
@@ -226,12 +219,10 @@ export const MEMBER_LIMITS = {
   checkpointRetryMs: 60_000,
   /** Checkpoint blocks (up to 4 MiB) that are read or written concurrently. */
   checkpointBlocksAtOnce: 3,
-  /** All rows are verified at this interval, at `scrubBytes` in each tick. */
+  /** All rows are verified at this interval, in steps of `scrubBytes` with a pause of `scrubPauseMs` between them. */
   scrubEveryMs: 24 * 3_600_000,
-  scrubBytes: 512 * 1024,
-  /** The bytes and the time in each tick while that fills the cache. */
-  fillCacheBytes: 32 * 1024 * 1024,
-  fillCacheMs: 50,
+  scrubBytes: 256 * 1024 * 1024,
+  scrubPauseMs: 50_000,
   /** The entries and bytes whose values are loaded together with those of the first that needs any. */
   lookAheadEntries: 256,
   lookAheadBytes: 2 * 1024 * 1024,

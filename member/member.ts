@@ -7,7 +7,6 @@ import type { CommandBody } from '../proto/command-rules.ts';
 import type { HashKVResponse, ResponseHeader } from '../proto/gen/etcd.ts';
 import { encodeConfChange } from '../raft/conf-change.ts';
 import type { ConfChange, RaftStatus } from '../raft/types.ts';
-import type { BackendView } from '../storage/backend/backend.ts';
 import type { Applied, Machine } from '../storage/machine/machine.ts';
 import type { Replica } from './apply/replica.ts';
 import { MemberAssembly } from './assembly.ts';
@@ -22,7 +21,6 @@ import { hashKv } from './clients/hash-kv.ts';
 import { publishAttributes } from './clients/publish.ts';
 import { Upstream } from './clients/upstream.ts';
 import type { WatchService } from './clients/watch-service.ts';
-import { yieldingView } from './clients/yielding-view.ts';
 import type { MemberFoundation } from './components.ts';
 import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from './config.ts';
 import type { MemberContext } from './context.ts';
@@ -321,16 +319,6 @@ export class Member implements LocalMember {
   async hashKv(revision: number): Promise<HashKVResponse> {
     this.assertRunning();
     return hashKv(this.#context.replica, revision, (at) => this.header(at));
-  }
-
-  /** Returns a view of the backend for a full scan that must not slow down clients. See LongRead. */
-  longView(assertWanted: () => void): BackendView {
-    const { proposals, replica } = this.#context;
-    return yieldingView(replica.writer.backend.view(), {
-      clock: this.io.clock,
-      isBusy: () => proposals.stats.pending > 0,
-      assertWanted,
-    });
   }
 
   /** Returns a chunk of a snapshot of this member's state. Errors: SnapshotError, DiskError. */

@@ -1,7 +1,7 @@
 import { promisify } from 'node:util';
 import { brotliCompress, brotliCompressSync, brotliDecompress, brotliDecompressSync, constants } from 'node:zlib';
 import { ARCHIVE_LIMITS } from '../limits.ts';
-import { fromStored, storedIfSimilar } from './stored-block.ts';
+import { fromStored, storedIfRandom, storedIfSimilar } from './stored-block.ts';
 
 /** Compresses single chunks with Brotli (RFC 7932). `decompress` fails if its input is invalid or expands too far. */
 export interface Codec {
@@ -26,7 +26,8 @@ const decompression = ({ length }: Uint8Array) => ({
 
 /** Works on the calling thread, so that a simulation stays deterministic. */
 export const INLINE_CODEC: Codec = {
-  compress: async (chunk) => storedIfSimilar(chunk, brotliCompressSync(chunk, compression(chunk))),
+  compress: async (chunk) =>
+    storedIfRandom(chunk) ?? storedIfSimilar(chunk, brotliCompressSync(chunk, compression(chunk))),
   decompress: async (chunk) => fromStored(chunk) ?? brotliDecompressSync(chunk, decompression(chunk)),
 };
 
@@ -39,7 +40,8 @@ export const THREADED_CODEC: Codec = {
   compress: async (chunk) =>
     isSmall(chunk)
       ? INLINE_CODEC.compress(chunk)
-      : storedIfSimilar(chunk, await compress(chunk, { ...compression(chunk), chunkSize: PIECE_BYTES })),
+      : (storedIfRandom(chunk) ??
+        storedIfSimilar(chunk, await compress(chunk, { ...compression(chunk), chunkSize: PIECE_BYTES }))),
   decompress: async (chunk) =>
     isSmall(chunk) ? INLINE_CODEC.decompress(chunk) : (fromStored(chunk) ?? decompress(chunk, decompression(chunk))),
 };

@@ -33,36 +33,44 @@ export interface Address {
 /** The address at which an object is read. An undefined owner accepts any timeline. */
 type Expected = { readonly name: string; readonly owner: string | undefined };
 
-interface Sealing {
-  readonly key: ArchiveKey | undefined;
-  readonly random: Random;
-  readonly codec?: Codec | undefined;
+/** What encrypts one object. The salt must never be used again. */
+export interface Secret {
+  readonly key: { readonly id: Uint8Array; readonly secret: Uint8Array };
+  readonly salt: Uint8Array;
 }
 
-/** Wraps chunks into an object. It is compressed if there is a codec, and then encrypted if there is a key. */
+/** Returns the secret for a new object, if there is a key. */
+export function newSecret(key: ArchiveKey | undefined, random: Random): Secret | undefined {
+  return key && { key, salt: random.bytes(AT.checksum - AT.salt) };
+}
+
+/**
+ * Wraps chunks into an object, and yields its header and then the pieces of each chunk. It is compressed if there is a
+ * codec, and then encrypted if there is a secret.
+ */
 export async function* seal(
   { name, owner }: Address,
   chunks: Pieces,
-  { key, random, codec }: Sealing,
-): AsyncGenerator<Uint8Array, void> {
+  { secret, codec }: { readonly secret: Secret | undefined; readonly codec?: Codec | undefined },
+): AsyncGenerator<readonly Uint8Array[], void> {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
   header.writeUInt16LE(codec === undefined ? UNCOMPRESSED_FORMAT : ARCHIVE_FORMAT, AT.version);
   header.write(owner, AT.owner, 'hex');
-  if (key !== undefined) {
+  if (secret !== undefined) {
     header.writeUInt16LE(CIPHER.aes256Gcm, AT.cipher);
-    header.set(key.id, AT.keyId);
-    header.set(random.bytes(AT.checksum - AT.salt), AT.salt);
+    header.set(secret.key.id, AT.keyId);
+    header.set(secret.salt, AT.salt);
   }
   header.writeUInt32LE(crc32(header.subarray(0, AT.checksum)), AT.checksum);
-  yield header;
-  const protection = protectionOf(header, name, key);
+  const protection = protectionOf(header, name, secret?.key);
+  yield [header];
   const framed = (chunk: Uint8Array, flag: number): readonly Uint8Array[] => {
     const prefix = uint32(chunk.length + flag);
     return [prefix, ...protection.seal(prefix, chunk)];
   };
-  for await (const chunk of chunks) yield* framed(codec === undefined ? chunk : await codec.compress(chunk), 0);
-  yield* framed(Buffer.alloc(0), LAST);
+  for await (const chunk of chunks) yield framed(codec === undefined ? chunk : await codec.compress(chunk), 0);
+  yield framed(Buffer.alloc(0), LAST);
 }
 
 /**
@@ -132,7 +140,7 @@ interface Protection {
   open(prefix: Buffer, body: Buffer, tag: Buffer): Buffer | undefined;
 }
 
-function protectionOf(header: Buffer, name: string, key: ArchiveKey | undefined): Protection {
+function protectionOf(header: Buffer, name: string, key: Secret['key'] | undefined): Protection {
   const context = Buffer.concat([header.subarray(0, AT.checksum), utf8Bytes(name)]);
   if (key === undefined) return checksummed(crc32(context));
   const salt = header.subarray(AT.salt, AT.checksum);

@@ -1,3 +1,4 @@
+import { isCompressible } from '../../io/compressible.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 
 /**
@@ -9,10 +10,20 @@ const HEADER_BYTES = 4;
 /** The bits ISLAST and ISLASTEMPTY. */
 const END = 0b11;
 
+/** Returns `chunk` as a stored block if samples show that compression would save too little. */
+export function storedIfRandom(chunk: Uint8Array): Buffer | undefined {
+  return isCompressible(chunk, ARCHIVE_LIMITS.leastSaving) ? undefined : stored(chunk);
+}
+
 /** Returns `compressed`, or `chunk` as a stored block if compression saves too little. */
 export function storedIfSimilar(chunk: Uint8Array, compressed: Buffer): Buffer {
+  const isSimilar = compressed.length >= chunk.length * (1 - ARCHIVE_LIMITS.leastSaving);
+  return (isSimilar ? stored(chunk) : undefined) ?? compressed;
+}
+
+function stored(chunk: Uint8Array): Buffer | undefined {
   const header = headerOf(chunk.length);
-  if (header === undefined || compressed.length < chunk.length * (1 - ARCHIVE_LIMITS.leastSaving)) return compressed;
+  if (header === undefined) return undefined;
   const stream = Buffer.concat([Buffer.alloc(HEADER_BYTES), chunk, Buffer.of(END)]);
   stream.writeUInt32LE(header);
   return stream;

@@ -3,8 +3,9 @@ import type { Clock, Logger } from '../../io/interfaces.ts';
 import { Pause, sleep } from '../../io/timers.ts';
 import type { ReplicaFollower } from '../../member/apply/replica.ts';
 import type { Member } from '../../member/member.ts';
+import { streamOf } from '../../storage/backend/frozen.ts';
 import type { EntryWrites } from '../../storage/machine/machine.ts';
-import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
+import { type Archive, recordOf, type Timeline, type TimelineWriter } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { steadyTime } from '../clock.ts';
 import type { Files } from '../files.ts';
@@ -13,11 +14,12 @@ import { encodeRecord, type Mark, markOf } from '../format/records.ts';
 import { ARCHIVER_LIMITS, type ArchiverLimits, CLOCK_LIMITS } from '../limits.ts';
 import type { Retention } from '../prune.ts';
 import { Backlog } from './backlog.ts';
+import { BASE_READER } from './base-reader.ts';
 import { BaseRequests, type Outcome, type TakenBase } from './base-requests.ts';
 import { Job } from './job.ts';
 import { Keeper } from './keeper.ts';
 import { Locator } from './locator.ts';
-import { baseChunks, type OpenState, openState } from './member-state.ts';
+import { type OpenState, openState } from './member-state.ts';
 import type { Position } from './position.ts';
 import type { Flaw } from './scrubber.ts';
 import type { ArchiverStatus } from './status.ts';
@@ -436,17 +438,19 @@ export class Archiver {
 
   async #uploadBase(position: Position, { view, mark, outcome }: StartedBase): Promise<void> {
     const name = baseName(position.timeline.number, mark);
-    const { budget } = this.#member;
+    const { timeline } = position;
+    const setup = { address: { name, owner: timeline.id }, record: { ...mark, ...recordOf(timeline) } };
+    const member = this.#member;
     let sizeBytes = 0;
-    async function* counted(): AsyncGenerator<Buffer, void> {
-      for await (const chunk of baseChunks(view, mark, position.timeline)) {
-        sizeBytes += chunk.length;
-        budget.passed(chunk.length);
-        yield chunk;
-      }
-    }
     try {
-      await this.#archive.write(position.timeline, name, counted());
+      await this.#archive.writeSealed(name, async function* (secret) {
+        for await (const sealed of streamOf(view, BASE_READER, { ...setup, secret })) {
+          member.assertServing();
+          member.budget.passed(sealed.sizeBytes - sizeBytes);
+          sizeBytes = sealed.sizeBytes;
+          yield sealed.pieces;
+        }
+      });
     } catch (error) {
       outcome.reject(error);
       throw error;

@@ -19,7 +19,7 @@ export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
   planted('archive-base-without-leases', {
     story: 'a base omits the leases, as a backup by a watch does',
     profile: 'archive-leaders',
-    file: 'backup/write/member-state.js',
+    file: 'backup/write/base-reader.js',
     find: 'of RESTORE_ORDER)',
     replace: "of RESTORE_ORDER.filter((each) => each !== 'lease'))",
   }),

@@ -122,9 +122,9 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     story: 'a snapshot has the current applied index but older data',
     profile: 'snapshots',
     file: 'member/log/snapshot-sender.js',
-    find: 'return new SnapshotSource(view, { clusterId, meta });',
+    find: 'return { view, meta, read: view.start(SNAPSHOT_READER, { clusterId, meta }) };',
     replace:
-      'const { applied: index, appliedTerm: term } = replica.machine;\n        return new SnapshotSource(view, { clusterId, meta: { ...meta, index, term } });',
+      'const { applied: index, appliedTerm: term } = replica.machine;\n        const newer = { ...meta, index, term };\n        return { view, meta: newer, read: view.start(SNAPSHOT_READER, { clusterId, meta: newer }) };',
   }),
   planted('tombstone-swept-first', {
     story: 'a sweep deletes a tombstone before the rows that it hides, and the key returns at the next start',

@@ -2,9 +2,12 @@ import { StoreError } from '../../base/store-error.ts';
 import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type { SnapshotResponse } from '../../proto/gen/etcd.ts';
-import { backendHash } from '../../storage/etcd-file/backend-hash.ts';
-import { EXPORTED_VERSION, etcdBuckets } from '../../storage/etcd-file/export.ts';
-import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
+import type { FrozenView } from '../../storage/backend/backend.ts';
+import { freeze, streamOf } from '../../storage/backend/frozen.ts';
+import { BACKEND_HASH_READER } from '../../storage/etcd-file/backend-hash.ts';
+import { EXPORTED_VERSION } from '../../storage/etcd-file/export.ts';
+import { ETCD_FILE_LIMITS } from '../../storage/etcd-file/limits.ts';
+import { ETCD_SNAPSHOT_READER } from '../../storage/etcd-file/snapshot-stream.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 
@@ -23,62 +26,85 @@ export class EtcdSnapshots {
    * the store; DiskError.
    */
   async *stream(options?: CallOptions): AsyncGenerator<SnapshotResponse, void> {
-    this.#member.assertServing();
-    if (this.#inProgress >= MEMBER_LIMITS.maxEtcdSnapshots) throw new StoreError('TOO_MANY_REQUESTS');
-    this.#inProgress++;
+    const { blobBytes } = ETCD_FILE_LIMITS;
+    const { view, assertWanted, end } = await this.#begin(options);
     try {
-      yield* this.#pieces(deadlineCheck(this.#member, options));
+      for await (const { bytes, remainingBytes: after } of streamOf(view, ETCD_SNAPSHOT_READER, undefined)) {
+        this.#member.budget.passed(bytes.length);
+        for (let at = 0; at < bytes.length; at += blobBytes) {
+          assertWanted();
+          const blob = bytes.subarray(at, at + blobBytes);
+          const remainingBytes = after + bytes.length - at - blob.length;
+          yield { header: undefined, remainingBytes, blob, version: EXPORTED_VERSION };
+        }
+      }
     } catch (error) {
-      throw error instanceof DiskError && error.code === 'CLOSED' ? new StoreError('STOPPED') : error;
+      assertWanted();
+      throw stoppedIfClosed(error);
     } finally {
-      this.#inProgress--;
+      await end();
     }
   }
 
   /** Returns the hash of a snapshot's contents. Errors: as for `stream`. */
   async hash(options?: CallOptions): Promise<number> {
+    const { view, assertWanted, end } = await this.#begin(options);
+    try {
+      return await view.start(BACKEND_HASH_READER, undefined)(undefined);
+    } catch (error) {
+      assertWanted();
+      throw stoppedIfClosed(error);
+    } finally {
+      await end();
+    }
+  }
+
+  /** Freezes everything that is applied. A cancellation or the deadline closes the view, which stops its reader. */
+  async #begin({ signal, timeoutMs }: CallOptions = {}): Promise<Reading> {
+    const { replica, machine, io } = this.#member;
     this.#member.assertServing();
     if (this.#inProgress >= MEMBER_LIMITS.maxEtcdSnapshots) throw new StoreError('TOO_MANY_REQUESTS');
     this.#inProgress++;
-    try {
-      return await this.#hash(deadlineCheck(this.#member, options));
-    } catch (error) {
-      throw error instanceof DiskError && error.code === 'CLOSED' ? new StoreError('STOPPED') : error;
-    } finally {
+    let view: FrozenView | undefined;
+    let isLate = timeoutMs !== undefined && timeoutMs <= 0;
+    const interrupt = (): void => void view?.close().catch(() => undefined);
+    const expire = (): void => {
+      isLate = true;
+      interrupt();
+    };
+    const cancelTimer =
+      timeoutMs === undefined || !Number.isFinite(timeoutMs) ? undefined : io.clock.after(timeoutMs, expire);
+    signal?.addEventListener('abort', interrupt, { once: true });
+    const assertWanted = (): void => {
+      if (signal?.aborted) throw new StoreError('REQUEST_CANCELED');
+      if (isLate) throw new StoreError('DEADLINE_EXCEEDED');
+    };
+    const end = async (): Promise<void> => {
+      cancelTimer?.();
+      signal?.removeEventListener('abort', interrupt);
       this.#inProgress--;
-    }
-  }
-
-  async #hash(assertWanted: () => void): Promise<number> {
-    const { replica, machine } = this.#member;
-    await replica.writer.reached(machine.applied);
-    const view = this.#member.longView(assertWanted);
+      await view?.close();
+    };
     try {
-      return await backendHash(await etcdBuckets(view));
-    } finally {
-      await view.close();
-    }
-  }
-
-  async *#pieces(assertWanted: () => void): AsyncGenerator<SnapshotResponse, void> {
-    const { replica, machine } = this.#member;
-    await replica.writer.reached(machine.applied);
-    const view = this.#member.longView(assertWanted);
-    try {
-      for await (const { bytes, remainingBytes } of etcdSnapshot(view)) {
-        yield { header: undefined, remainingBytes, blob: bytes, version: EXPORTED_VERSION };
-      }
-    } finally {
-      await view.close();
+      await replica.writer.reached(machine.applied);
+      view = await freeze(replica.writer.backend);
+      assertWanted();
+      return { view, assertWanted, end };
+    } catch (error) {
+      await end();
+      throw stoppedIfClosed(error);
     }
   }
 }
 
-function deadlineCheck({ io: { clock } }: Member, options: CallOptions = {}): () => void {
-  const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
-  const endMs = clock.nowMs() + timeoutMs;
-  return () => {
-    if (signal?.aborted) throw new StoreError('REQUEST_CANCELED');
-    if (clock.nowMs() >= endMs) throw new StoreError('DEADLINE_EXCEEDED');
-  };
+interface Reading {
+  readonly view: FrozenView;
+  /** Throws if the call is cancelled or past its deadline. */
+  readonly assertWanted: () => void;
+  /** Releases the view. It must be called once. */
+  readonly end: () => Promise<void>;
+}
+
+function stoppedIfClosed(error: unknown): unknown {
+  return error instanceof DiskError && error.code === 'CLOSED' ? new StoreError('STOPPED') : error;
 }

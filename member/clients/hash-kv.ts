@@ -1,13 +1,12 @@
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type { HashKVResponse, ResponseHeader } from '../../proto/gen/etcd.ts';
-import type { Backend, BackendView } from '../../storage/backend/backend.ts';
-import { piecesOf } from '../../storage/backend/pieces.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import { freeze } from '../../storage/backend/frozen.ts';
 import type { HashKv } from '../../storage/machine/machine.ts';
 import type { Replica } from '../apply/replica.ts';
+import { HASH_KV_READER } from './hash-reader.ts';
 
-const ROWS_PER_READ = 256;
-const BYTES_PER_READ = 256 * 1024;
 /** Maximum attempts, since a concurrent compaction restarts the hash. */
 const MAX_ATTEMPTS = 3;
 
@@ -38,8 +37,7 @@ export async function hashKv(
 async function hashed(replica: Replica, hash: HashKv): Promise<number | undefined> {
   const { backend } = replica.writer;
   try {
-    await hashRows(backend, hash);
-    return hash.finish();
+    return await hashRows(backend, hash);
   } catch (error) {
     // A backend is closed shortly before its replacement becomes current.
     if (!(error instanceof DiskError) || error.code !== 'CLOSED') throw error;
@@ -50,19 +48,17 @@ async function hashed(replica: Replica, hash: HashKv): Promise<number | undefine
 }
 
 /**
- * Feeds a backend's rows to a hash. The backend must have everything that the hash's machine applied. Errors:
- * DiskError.
+ * Returns the hash of a backend's rows, or undefined if a compaction intervened. The backend must have everything that
+ * the hash's machine applied. Errors: DiskError.
  */
-export async function hashRows(backend: Backend, hash: HashKv): Promise<void> {
-  const view = backend.view();
+export async function hashRows(backend: Backend, hash: HashKv): Promise<number | undefined> {
+  const view = await freeze(backend);
   try {
-    await feed(view, hash);
+    const next = view.start(HASH_KV_READER, hash.bounds);
+    let step = await next([]);
+    while (typeof step !== 'number' && !hash.isOutdated) step = await next(hash.kept(step));
+    return typeof step !== 'number' || hash.isOutdated ? undefined : step;
   } finally {
     await view.close();
   }
-}
-
-async function feed(view: BackendView, hash: HashKv): Promise<void> {
-  for await (const rows of piecesOf(view, 'revision', { limit: ROWS_PER_READ, maxBytes: BYTES_PER_READ }))
-    for (const { key, value } of rows) hash.row(key, value);
 }

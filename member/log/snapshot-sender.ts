@@ -1,10 +1,12 @@
 import type { Index } from '../../base/brand.ts';
 import type { Clock, Disk } from '../../io/interfaces.ts';
+import type { MemoryBudget } from '../../io/memory-budget.ts';
 import type { RaftNode, Ready, SnapshotMeta } from '../../raft/types.ts';
-import type { BackendView } from '../../storage/backend/backend.ts';
+import type { BackendView, FrozenView } from '../../storage/backend/backend.ts';
+import { freeze } from '../../storage/backend/frozen.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';
 import { removeStaleSnapshots } from '../../storage/snapshots/files.ts';
-import { SnapshotSource } from '../../storage/snapshots/source.ts';
+import { SNAPSHOT_READER, type SnapshotBytes, type SnapshotRange } from '../../storage/snapshots/source.ts';
 import type { Replica } from '../apply/replica.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 
@@ -13,6 +15,7 @@ export interface SnapshotSenderOptions {
   readonly disk: Disk;
   readonly dir: string;
   readonly clusterId: bigint;
+  readonly budget: Pick<MemoryBudget, 'passed'>;
   readonly replica: Replica;
   /** Reports whether the log continues from this index. */
   readonly isInLog: (index: Index) => boolean;
@@ -29,14 +32,23 @@ export interface SnapshotRead {
 
 export type SnapshotPart = NonNullable<Parameters<RaftNode['provideSnapshotChunk']>[1]>;
 
+/** An open snapshot. */
+interface Source {
+  readonly view: FrozenView;
+  readonly meta: SnapshotMeta;
+  readonly read: (request: SnapshotRange) => Promise<SnapshotBytes>;
+}
+
 const NEWEST = 0 as Index;
 
 /** Creates snapshots for followers that need compacted entries. */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
-  #source: SnapshotSource | undefined;
+  #source: Source | undefined;
+  /** The number of reads in progress. */
+  #reads = 0;
   #cancelClosing: () => void = () => undefined;
-  /** Serializes the work on the outgoing snapshot. */
+  /** Serializes the opening and closing of snapshots. */
   #outgoing: Promise<unknown>;
 
   constructor(options: SnapshotSenderOptions) {
@@ -52,31 +64,40 @@ export class SnapshotSender {
   }
 
   /** Like `read`, for any caller. Errors: DiskError, after which the next read begins a new snapshot. */
-  readFor(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
-    const part = this.#outgoing.then(async () => {
-      this.#cancelClosing();
-      return this.#read(wanted).finally(() => this.#closeWhenIdle());
-    });
-    this.#outgoing = part.catch(() => undefined);
-    return part;
+  async readFor(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
+    this.#cancelClosing();
+    this.#reads++;
+    // Only the choice of the snapshot is serialized, so that its thread always has the next request.
+    const chosen = this.#outgoing.then(() => this.#sourceOf(wanted));
+    this.#outgoing = chosen.catch(() => undefined);
+    try {
+      const source = await chosen;
+      return source && (await this.#read(source, wanted));
+    } finally {
+      if (--this.#reads === 0) this.#closeWhenIdle();
+    }
+  }
+
+  /** Closes the current snapshot. The next read from the start begins a new one. */
+  async release(): Promise<void> {
+    const source = this.#source;
+    this.#source = undefined;
+    this.#cancelClosing();
+    await source?.view.close().catch(() => undefined);
   }
 
   async close(): Promise<void> {
-    this.#cancelClosing();
-    await this.#source?.close(); // first, so that a read in progress ends
     await this.#outgoing;
-    this.#cancelClosing();
     await this.release();
   }
 
-  async #read(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
-    const source = await this.#sourceOf(wanted);
-    if (source === undefined) return undefined;
+  async #read(source: Source, { offset, maxBytes }: SnapshotRead): Promise<SnapshotPart> {
     try {
-      const { data, done } = await source.read(wanted.offset, wanted.maxBytes);
-      return { meta: source.meta, offset: wanted.offset, data, done };
+      const bytes = await source.read({ offset, maxBytes });
+      this.#options.budget.passed(bytes.data.length);
+      return { meta: source.meta, offset, ...bytes };
     } catch (error) {
-      await this.release();
+      if (this.#source === source) await this.release();
       throw error;
     }
   }
@@ -85,11 +106,11 @@ export class SnapshotSender {
   #closeWhenIdle(): void {
     if (this.#source === undefined) return;
     this.#cancelClosing = this.#options.clock.after(MEMBER_LIMITS.snapshotIdleMs, () => {
-      this.#outgoing = this.#outgoing.then(() => this.release()).catch(() => undefined);
+      this.#outgoing = this.#outgoing.then(() => this.release());
     });
   }
 
-  async #sourceOf({ index, minIndex }: SnapshotRead): Promise<SnapshotSource | undefined> {
+  async #sourceOf({ index, minIndex }: SnapshotRead): Promise<Source | undefined> {
     const { isInLog } = this.#options;
     const present = this.#source;
     if (index !== NEWEST) return present?.meta.index === index ? present : undefined;
@@ -99,21 +120,14 @@ export class SnapshotSender {
     return this.#source;
   }
 
-  async #make(): Promise<SnapshotSource> {
+  async #make(): Promise<Source> {
     const { clusterId, replica } = this.#options;
-    const view = replica.writer.backend.view();
+    const view = await freeze(replica.writer.backend);
     const meta = await metaOf(view).catch(async (error: unknown) => {
       await view.close();
       throw error;
     });
-    return new SnapshotSource(view, { clusterId, meta });
-  }
-
-  /** Closes the current snapshot. The next read from the start begins a new one. */
-  async release(): Promise<void> {
-    const source = this.#source;
-    this.#source = undefined;
-    await source?.close();
+    return { view, meta, read: view.start(SNAPSHOT_READER, { clusterId, meta }) };
   }
 }
 

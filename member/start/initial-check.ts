@@ -29,8 +29,7 @@ export async function initialCheck(
   const { revision } = machine;
   const hash = machine.hashKv(revision);
   if ('error' in hash) throw hash.error;
-  await hashRows(backend, hash);
-  const value = hash.finish();
+  const value = await hashRows(backend, hash);
   if (value === undefined) return undefined; // unreachable: nothing is applied before the member joins
   const self = { member: identity.memberId, hash: value, compactRevision: hash.compactRevision };
   const others = await hashesOfOthers(machine, identity.memberId, (member) =>

@@ -1,10 +1,19 @@
 import { utf8Text } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
+import type { ViewReader } from '../backend/backend.ts';
 import type { BoltBucket } from './bolt-writer.ts';
 import { ETCD_META } from './buckets.ts';
+import { etcdBuckets } from './export.ts';
 
 /** Rows that can differ between members with the same state: the applied position and the storage version. */
 const NOT_STATE: ReadonlySet<string> = new Set([ETCD_META.consistentIndex, ETCD_META.term, ETCD_META.storageVersion]);
+
+/** Responds with the `backendHash` of its view. */
+export const BACKEND_HASH_READER: ViewReader<undefined, undefined, number> = {
+  module: import.meta.url,
+  name: 'BACKEND_HASH_READER',
+  start: (view) => async () => backendHash(await etcdBuckets(view)),
+};
 
 /**
  * Returns the CRC-32C of every bucket name, key and value in order, except the `meta` rows in NOT_STATE.

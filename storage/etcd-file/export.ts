@@ -15,7 +15,6 @@ import {
   jsonWithIds,
   uint64Bytes,
 } from './buckets.ts';
-import { ETCD_FILE_LIMITS } from './limits.ts';
 
 /**
  * The layout that is written. etcd 3.5 uses it directly and 3.6 migrates it. The 3.6 layout differs only by the
@@ -129,7 +128,6 @@ function isAuthBucket(name: EtcdBucket): boolean {
 
 /** Yields the rows of a keyspace whose keys start with `prefix`. The last byte of `prefix` must be below 0xff. */
 function scan(view: BackendView, space: Keyspace, prefix?: Uint8Array): AsyncGenerator<readonly BoltRow[], void> {
-  const { scanRows: limit, scanBytes: maxBytes } = ETCD_FILE_LIMITS;
   const range = prefix && { from: prefix, to: bytesOf(prefixEnd(byteString(prefix))) };
-  return piecesOf(view, space, { ...range, limit, maxBytes });
+  return piecesOf(view, space, range);
 }

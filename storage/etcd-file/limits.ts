@@ -2,9 +2,6 @@ import { assert } from '../../base/assert.ts';
 
 /** Limits on reading and writing snapshot files. Sizes are in bytes. */
 export const ETCD_FILE_LIMITS = {
-  /** Rows and bytes per backend scan while a file is written. */
-  scanRows: 256,
-  scanBytes: 64 * 1024,
   /** The size of a file read, a multiple of every page size, and the number of blocks to cache. */
   blockBytes: 64 * 1024,
   cachedBlocks: 64,
@@ -18,6 +15,8 @@ export const ETCD_FILE_LIMITS = {
   maxSmallRows: 1_000_000,
   /** Approximate size of a batch of restored rows. */
   batchBytes: 1024 * 1024,
+  /** Bytes of the file that are produced at a time, a multiple of `blobBytes`. */
+  pieceBytes: 512 * 1024,
   /** Bytes of the file in one message of the Snapshot call. Source: etcd maintenance.go, snapshotSendBufferSize. */
   blobBytes: 32 * 1024,
 } as const;

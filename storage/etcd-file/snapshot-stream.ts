@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { BackendView } from '../backend/backend.ts';
+import { streamReader } from '../backend/frozen.ts';
 import { planBoltFile, writeBoltFile } from './bolt-writer.ts';
 import { etcdBuckets } from './export.ts';
 import { ETCD_FILE_LIMITS } from './limits.ts';
@@ -12,7 +13,7 @@ export interface SnapshotPiece {
 }
 
 /**
- * Streams a backend view as an etcd snapshot file: the database in pieces of ETCD_FILE_LIMITS.blobBytes, then its
+ * Streams a backend view as an etcd snapshot file: the database in pieces of ETCD_FILE_LIMITS.pieceBytes, then its
  * SHA-256. The view is read twice, first to compute the layout, and the caller must close it. Nothing is read ahead of
  * the consumer, and memory use does not depend on the size of the store. Errors: DiskError.
  */
@@ -21,7 +22,7 @@ export async function* etcdSnapshot(view: BackendView): AsyncGenerator<SnapshotP
   const plan = await planBoltFile(buckets);
   const hash = createHash('sha256');
   let remainingBytes = plan.sizeBytes;
-  for await (const bytes of inBlobs(writeBoltFile(buckets, plan))) {
+  for await (const bytes of inPieces(writeBoltFile(buckets, plan))) {
     hash.update(bytes);
     remainingBytes -= bytes.length;
     yield { bytes, remainingBytes };
@@ -29,20 +30,25 @@ export async function* etcdSnapshot(view: BackendView): AsyncGenerator<SnapshotP
   yield { bytes: hash.digest(), remainingBytes };
 }
 
-async function* inBlobs(pages: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
-  const { blobBytes } = ETCD_FILE_LIMITS;
-  let blob = Buffer.allocUnsafe(blobBytes);
+export const ETCD_SNAPSHOT_READER = streamReader(
+  { module: import.meta.url, name: 'ETCD_SNAPSHOT_READER' },
+  etcdSnapshot,
+);
+
+async function* inPieces(pages: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+  const { pieceBytes } = ETCD_FILE_LIMITS;
+  let piece = Buffer.allocUnsafe(pieceBytes);
   let filled = 0;
   for await (const page of pages) {
     for (let at = 0; at < page.length; ) {
-      const copied = page.copy(blob, filled, at);
+      const copied = page.copy(piece, filled, at);
       at += copied;
       filled += copied;
-      if (filled < blobBytes) continue;
-      yield blob;
-      blob = Buffer.allocUnsafe(blobBytes);
+      if (filled < pieceBytes) continue;
+      yield piece;
+      piece = Buffer.allocUnsafe(pieceBytes);
       filled = 0;
     }
   }
-  if (filled > 0) yield blob.subarray(0, filled);
+  if (filled > 0) yield piece.subarray(0, filled);
 }

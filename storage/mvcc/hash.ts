@@ -1,20 +1,12 @@
-import { byteString, utf8Bytes } from '../../base/bytes.ts';
-import { crc32c } from '../../base/crc32c.ts';
 import type { StoreError } from '../../base/store-error.ts';
 import { NO_KEY } from './key-records.ts';
-import { parseKeyValue } from './key-value.ts';
 import type { RevisionPair } from './loaded-values.ts';
 import { countAt, revisionError, versionAt } from './range.ts';
-import { decodeRevisionKey, etcdRevisionKey } from './revision-key.ts';
+import type { CompactedRows, HashBounds } from './row-hash.ts';
 import type { Store } from './store.ts';
 
-/** The name of etcd's revision bucket, which starts the hash. */
-const BUCKET = utf8Bytes('key');
-
 /**
- * Computes HashKV as etcd does: the CRC-32C of the bucket name and the key and value of every row at or below
- * `revision`, excluding compacted rows and tombstones at the compact revision. The driver streams the rows from a view
- * taken when this object was created, after all pending writes.
+ * The part of HashKV that needs the index. The driver feeds a RowHash from a view that has all writes up to `revision`.
  * Source: etcd server/storage/mvcc/hash.go.
  */
 export class HashKv {
@@ -26,7 +18,6 @@ export class HashKv {
   readonly #compactedAt: number;
   /** Whether no key exists at `revision`, in which case etcd's keep-set is empty and ignored. */
   readonly #keepsNothing: boolean;
-  #hash = crc32c(BUCKET);
 
   constructor(store: Store, revision: number) {
     this.#store = store;
@@ -36,28 +27,25 @@ export class HashKv {
     this.#keepsNothing = countAt(store, '\0', '\0', revision) === 0;
   }
 
-  /** Takes the next row of the `revision` keyspace, in byte order of the row keys. */
-  row(key: Uint8Array, value: Uint8Array): void {
-    const at = decodeRevisionKey(key);
-    if (at === undefined || at.main > this.revision) return;
-    if (at.main <= this.#compactedAt && !this.#isKept(at, value)) return;
-    if (at.tombstone && at.main === this.#compactedAt) return;
-    this.#hash = crc32c(value, crc32c(etcdRevisionKey(key), this.#hash));
+  get bounds(): HashBounds {
+    return { revision: this.revision, compactedAt: this.#compactedAt };
   }
 
-  /** Returns the hash, or undefined if a compaction intervened and the caller must start again. */
-  finish(): number | undefined {
-    return this.#store.compactRevision === this.#compactedAt ? this.#hash : undefined;
+  /** Whether a compaction has intervened, so that the caller must start again. */
+  get isOutdated(): boolean {
+    return this.#store.compactRevision !== this.#compactedAt;
   }
 
-  #isKept(at: RevisionPair, value: Uint8Array): boolean {
-    const fields = parseKeyValue(value);
-    // etcd treats the placeholder row of a bumped revision as an ordinary key that is never superseded.
-    if (fields === undefined || fields.keyEnd === 0) return true;
-    const key = byteString(value.subarray(fields.keyStart, fields.keyEnd));
+  /** Reports for each compacted row whether it is hashed. */
+  kept({ keys, mains, subs }: CompactedRows): readonly boolean[] {
     // A revision superseded after the compact revision still exists, but is hashed only if the keep-set is empty.
-    const kept = revisionOf(this.#store, key, this.#keepsNothing ? this.#compactedAt : this.revision);
-    return kept !== undefined && kept.main === at.main && kept.sub === at.sub;
+    const at = this.#keepsNothing ? this.#compactedAt : this.revision;
+    return keys.map((key, i) => {
+      // etcd treats the placeholder row of a bumped revision as an ordinary key that is never superseded.
+      if (key === '') return true;
+      const kept = revisionOf(this.#store, key, at);
+      return kept !== undefined && kept.main === mains[i] && kept.sub === subs[i];
+    });
   }
 }
 

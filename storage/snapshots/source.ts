@@ -1,11 +1,31 @@
 import { EMPTY_BYTES, keyBehind } from '../../base/bytes.ts';
-import { DiskError } from '../../io/interfaces.ts';
 import type { SnapshotMeta } from '../../raft/types.ts';
-import type { BackendOp, BackendView } from '../backend/backend.ts';
+import type { BackendOp, BackendView, ViewReader } from '../backend/backend.ts';
 import { KEYSPACES } from '../backend/keyspaces.ts';
 import { piecesOf } from '../backend/pieces.ts';
 import { encodeBlock, encodeHeader, encodeTrailer, type SnapshotHeader, sizeOfRow } from './format.ts';
 import { SNAPSHOT_LIMITS } from './limits.ts';
+
+export interface SnapshotRange {
+  readonly offset: number;
+  readonly maxBytes: number;
+}
+
+/** Bytes of a snapshot. `done` marks the last. */
+export interface SnapshotBytes {
+  readonly data: Uint8Array;
+  readonly done: boolean;
+}
+
+/** Runs a SnapshotSource. */
+export const SNAPSHOT_READER: ViewReader<SnapshotHeader, SnapshotRange, SnapshotBytes> = {
+  module: import.meta.url,
+  name: 'SNAPSHOT_READER',
+  start: (view, header) => {
+    const source = new SnapshotSource(view, header);
+    return ({ offset, maxBytes }) => source.read(offset, maxBytes);
+  },
+};
 
 /** Where a block begins: in the stream, in the view, and in the chain of checksums. */
 interface Position {
@@ -31,9 +51,8 @@ export class SnapshotSource {
   readonly #recent = new Map<number, Buffer>();
   /** Known once the trailer has been encoded. */
   #sizeBytes = Number.POSITIVE_INFINITY;
-  #isClosed = false;
 
-  /** `view` must have been taken when exactly `header.meta.index` was applied. The source closes it. */
+  /** `view` must have been taken when exactly `header.meta.index` was applied. */
   constructor(view: BackendView, header: SnapshotHeader) {
     const { bytes, checksum } = encodeHeader(header);
     this.meta = header.meta;
@@ -43,10 +62,10 @@ export class SnapshotSource {
   }
 
   /**
-   * Returns up to `maxBytes` from `offset`. Repeated reads return the same bytes. `done` marks the last bytes. Calls must
-   * not overlap. Errors: DiskError; CLOSED after `close`.
+   * Returns up to `maxBytes` from `offset`. Repeated reads return the same bytes. Calls must not overlap.
+   * Errors: DiskError.
    */
-  async read(offset: number, maxBytes: number): Promise<{ readonly data: Uint8Array; readonly done: boolean }> {
+  async read(offset: number, maxBytes: number): Promise<SnapshotBytes> {
     const end = offset + maxBytes;
     const parts = [this.#head.subarray(offset, end)];
     const first = this.#positions.findLastIndex((position) => position.offset <= offset);
@@ -56,14 +75,7 @@ export class SnapshotSource {
       const block = this.#recent.get(number) ?? (await this.#encode(number, position));
       parts.push(block.subarray(Math.max(0, offset - position.offset), end - position.offset));
     }
-    if (this.#isClosed) throw new DiskError('CLOSED', 'snapshot', 'the snapshot is closed');
     return { data: Buffer.concat(parts), done: end >= this.#sizeBytes };
-  }
-
-  /** Releases the view, which pins old data on disk. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#view.close().catch(() => undefined);
   }
 
   async #encode(number: number, position: Position): Promise<Buffer> {

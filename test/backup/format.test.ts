@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { brotliDecompressSync } from 'node:zlib';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { type Codec, INLINE_CODEC, THREADED_CODEC } from '../../backup/format/codec.ts';
-import { type Address, ARCHIVE_FORMAT, seal, unseal } from '../../backup/format/envelope.ts';
+import { type Address, ARCHIVE_FORMAT, newSecret, seal, unseal } from '../../backup/format/envelope.ts';
 import { type ArchiveKey, archiveKey, parseKeyFile } from '../../backup/format/keys.ts';
 import { parseTime } from '../../backup/parse-time.ts';
 import { crc32 } from '../../base/crc32.ts';
@@ -17,7 +17,8 @@ const [KEY, OTHER] = [archiveKey(Buffer.alloc(32, 1)), archiveKey(Buffer.alloc(3
 async function sealed(key: ArchiveKey | undefined, codec?: Codec, texts = CHUNKS): Promise<Buffer> {
   const pieces: Uint8Array[] = [];
   const chunks = texts.map((text) => Buffer.from(text));
-  for await (const piece of seal(ADDRESS, chunks, { key, codec, random: new Prng(1) })) pieces.push(piece);
+  for await (const group of seal(ADDRESS, chunks, { secret: newSecret(key, new Prng(1)), codec }))
+    pieces.push(...group);
   return Buffer.concat(pieces);
 }
 

@@ -11,7 +11,7 @@ import type { Target } from '../../backup/read/plan.ts';
 import { memoryBackend } from '../../backup/read/replay-space.ts';
 import { stateAt } from '../../backup/read/restore.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
-import { baseChunks } from '../../backup/write/member-state.ts';
+import { baseChunks } from '../../backup/write/base-reader.ts';
 import { Tail } from '../../backup/write/tail.ts';
 import type { Index, Term } from '../../base/brand.ts';
 import { Prng } from '../../base/prng.ts';
@@ -144,7 +144,11 @@ class Writer {
     const { archive, timeline, timeMs } = this.#world;
     const [backend, mark] = [await memoryBackend(), markOf(this.machine, timeMs)];
     await backend.write(this.#rows);
-    await archive.write(timeline, baseName(timeline.number, mark), baseChunks(backend.view(), mark, timeline));
+    await archive.write(
+      timeline,
+      baseName(timeline.number, mark),
+      baseChunks(backend.view(), { ...mark, ...timeline }),
+    );
     this.states.set(mark.revision, keysOf(this.machine));
   }
 }

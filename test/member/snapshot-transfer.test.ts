@@ -49,7 +49,15 @@ async function memberWith(puts: number) {
       state = await load();
     },
   } as unknown as SnapshotReceiverOptions['replica'];
-  const sender = new SnapshotSender({ clock, disk, dir: SNAPSHOTS, clusterId: 1n, replica, isInLog: () => true });
+  const sender = new SnapshotSender({
+    clock,
+    disk,
+    dir: SNAPSHOTS,
+    clusterId: 1n,
+    budget: { passed: () => undefined },
+    replica,
+    isInLog: () => true,
+  });
   const transfer = new SnapshotReceiver({
     clock,
     clusterId: 1n,

@@ -31,6 +31,7 @@ import { beginRestore } from '../../../storage/machine/restore.ts';
 import { LoadedValues } from '../../../storage/mvcc/loaded-values.ts';
 import type { RestoreOptions } from '../../../storage/mvcc/restore.ts';
 import { encodeRevisionKey } from '../../../storage/mvcc/revision-key.ts';
+import { RowHash } from '../../../storage/mvcc/row-hash.ts';
 
 /** A machine, and an in-memory backend that holds its writes. */
 export class World {
@@ -121,8 +122,10 @@ export class World {
   hashKv(revision = 0): { readonly hash: number; readonly compactRevision: number; readonly revision: number } {
     const hash = this.machine.hashKv(revision);
     if ('error' in hash) throw hash.error;
-    for (const [key, value] of entries(this.space('revision'))) hash.row(bytesOf(key), bytesOf(value));
-    return { hash: hash.finish() ?? -1, compactRevision: hash.compactRevision, revision: hash.revision };
+    const rows = entries(this.space('revision')).map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) }));
+    const sum = new RowHash(hash.bounds);
+    sum.add(rows, hash.kept(sum.compactedOf(rows)));
+    return { hash: sum.value, compactRevision: hash.compactRevision, revision: hash.revision };
   }
 
   /** Returns a machine restored from the rows alone. */

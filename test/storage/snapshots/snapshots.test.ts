@@ -147,8 +147,6 @@ test('reads at any offsets return the same bytes, whatever is written meanwhile'
     assert.ok(Buffer.from(data).equals(all.subarray(offset, offset + maxBytes)), `${maxBytes} bytes at ${offset}`);
     assert.equal(done, offset + maxBytes >= all.length);
   }
-  await source.close();
-  await assert.rejects(source.read(0, 1000), { code: 'CLOSED' });
 });
 
 test('chunks must be contiguous; offset 0 starts over', async () => {
