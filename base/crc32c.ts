@@ -6,6 +6,8 @@ const POLYNOMIAL = 0x82f63b78;
  * twice as fast as eight.
  */
 const TABLES = buildTables();
+/** For fewer bytes, a DataView costs more than it saves. */
+const LEAST_WORDWISE_BYTES = 512;
 
 /**
  * Returns the checksum of `bytes` as an unsigned 32-bit integer. Calls chain: `crc32c(b, crc32c(a))` is the checksum of
@@ -16,6 +18,10 @@ export function crc32c(bytes: Uint8Array, previous = 0): number {
   const tables = TABLES; // Otherwise a bundle loads it again in each iteration.
   let crc = ~previous;
   let i = 0;
+  if (bytes.length >= LEAST_WORDWISE_BYTES) {
+    i = bytes.length & ~7;
+    crc = addWords(new DataView(bytes.buffer, bytes.byteOffset, i), crc);
+  }
   for (const end = bytes.length - 7; i < end; i += 8) {
     crc ^= (bytes[i] as number) | ((bytes[i + 1] as number) << 8);
     crc ^= ((bytes[i + 2] as number) << 16) | ((bytes[i + 3] as number) << 24);
@@ -31,6 +37,26 @@ export function crc32c(bytes: Uint8Array, previous = 0): number {
   }
   for (; i < bytes.length; i++) crc = (crc >>> 8) ^ (tables[(crc ^ (bytes[i] as number)) & 0xff] as number);
   return ~crc >>> 0;
+}
+
+/** Reads whole words, which is a third faster. The length must be a multiple of eight. */
+function addWords(words: DataView, start: number): number {
+  const tables = TABLES;
+  let crc = start;
+  for (let i = 0, end = words.byteLength; i < end; i += 8) {
+    const low = crc ^ words.getInt32(i, true);
+    const high = words.getInt32(i + 4, true);
+    crc =
+      (tables[1792 + (low & 0xff)] as number) ^
+      (tables[1536 + ((low >>> 8) & 0xff)] as number) ^
+      (tables[1280 + ((low >>> 16) & 0xff)] as number) ^
+      (tables[1024 + (low >>> 24)] as number) ^
+      (tables[768 + (high & 0xff)] as number) ^
+      (tables[512 + ((high >>> 8) & 0xff)] as number) ^
+      (tables[256 + ((high >>> 16) & 0xff)] as number) ^
+      (tables[high >>> 24] as number);
+  }
+  return crc;
 }
 
 function buildTables(): Int32Array {

@@ -46,7 +46,7 @@ export const MAX_WAITING_READS = 65_536;
 export const MAX_READ_ROUNDS_IN_FLIGHT = 4;
 
 /** Maximum snapshot chunks read or sent beyond the follower's last acknowledgement. */
-export const MAX_SNAPSHOT_CHUNKS_IN_FLIGHT = 4;
+export const MAX_SNAPSHOT_CHUNKS_IN_FLIGHT = 8;
 
 /** Chunks are repeated after an election timeout without a response. That time doubles up to this multiple. */
 export const MAX_SNAPSHOT_PATIENCE = 8;

@@ -24,6 +24,9 @@ export class IncomingState implements SnapshotTarget {
   /** Rows buffered because the machine needs them in a different order than the snapshot's. */
   #first: Put[] | undefined = [];
 
+  /** The most recent write to the backend. */
+  #written: Promise<void> | undefined;
+
   private constructor(backend: IncomingBackend, options: IncomingStateOptions) {
     this.#backend = backend;
     this.#restore = beginRestore();
@@ -39,14 +42,16 @@ export class IncomingState implements SnapshotTarget {
     return indexBytesOf(memory) + memory.values;
   }
 
-  /** Errors: StoreError CORRUPT for a row that this version does not know; DiskError. */
+  /**
+   * Resolves when the previous rows are written, so that the database works while the next are parsed. After a failed
+   * write, the installation fails too. Errors: StoreError CORRUPT for a row that this version does not know; DiskError.
+   */
   async write(rows: readonly BackendOp[]): Promise<void> {
-    const written = this.#backend.write(rows);
-    try {
-      for (const row of rows) if (row.op === 'put') this.#take(row);
-    } finally {
-      await written;
-    }
+    const previous = this.#written;
+    this.#written = this.#backend.write(rows);
+    this.#written.catch(() => undefined);
+    for (const row of rows) if (row.op === 'put') this.#take(row);
+    await previous;
   }
 
   abandon(): Promise<void> {
@@ -56,6 +61,7 @@ export class IncomingState implements SnapshotTarget {
   /** Makes the new backend current and returns it with its machine. */
   async install(backends: BackendDirectory): Promise<{ readonly machine: Machine; readonly backend: Backend }> {
     try {
+      await this.#written;
       this.#takeFirst();
       const machine = this.#restore.finish();
       return { machine, backend: await backends.install(this.#backend) };

@@ -66,7 +66,7 @@ export async function openDatabase(
   if (openPaths.has(path)) throw new DiskError('LOCKED', path, 'this process has the database open already');
   openPaths.add(path);
   try {
-    const store = new (withLongKeys(Store))(path, {
+    const store = new (withLongKeys(options.isCheckpoint ? forFullScans(Store) : Store))(path, {
       keyEncoding: 'binary',
       encoding: false,
       readOnly: options.readOnly,
@@ -162,6 +162,30 @@ async function loadBinding({ maxCacheBytes = Number.POSITIVE_INFINITY }: RocksOp
       `RocksDB's native library for ${system} cannot be loaded; "npm install" installs it (contributing/decisions/rocksdb.md): ${error}`,
     );
   }
+}
+
+/**
+ * Adapts a store to reading everything once. Its blocks stay out of the shared cache. Values are copied into slabs, which
+ * costs much less than a buffer for each, but a value keeps its whole slab alive.
+ */
+function forFullScans(Base: typeof Store): typeof Store {
+  return class extends Base {
+    override decoderCopies = true;
+    #slab = Buffer.alloc(0);
+
+    override getRange(...[context, options]: Parameters<Store['getRange']>): ReturnType<Store['getRange']> {
+      return super.getRange(context, { ...options, fillCache: false });
+    }
+
+    override decodeValue(value: Parameters<Store['decodeValue']>[0]): Buffer {
+      const { end } = value as { readonly end?: number };
+      if (end === undefined) return value; // too large for the shared buffer
+      if (this.#slab.length < end) this.#slab = Buffer.allocUnsafeSlow(Math.max(end, BACKEND_LIMITS.scanBytes));
+      const copy = this.#slab.subarray(0, value.copy(this.#slab, 0, 0, end));
+      this.#slab = this.#slab.subarray(end);
+      return copy;
+    }
+  };
 }
 
 /** Supports long keys, such as user names, by bypassing the package's 4 KiB key buffer. */

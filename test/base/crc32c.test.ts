@@ -20,3 +20,10 @@ for (const { name, bytes, crc } of rows) {
     }
   });
 }
+
+test('crc32c of many bytes equals that of their short parts', () => {
+  const bytes = Uint8Array.from({ length: 2006 }, (_, i) => i * i + (i >> 8)).subarray(3);
+  let chained = 0;
+  for (let at = 0; at < bytes.length; at += 100) chained = crc32c(bytes.subarray(at, at + 100), chained);
+  assert.equal(crc32c(bytes), chained);
+});
