@@ -54,7 +54,7 @@ export function sendSnapshotChunk(
 }
 
 function sendChunk(core: Core, to: MemberId, chunk: SnapshotChunk): void {
-  core.send({ type: 'snapshot-chunk', to, meta: chunk.meta, offset: chunk.offset, data: chunk.data, done: chunk.done });
+  core.send({ type: 'snapshot-chunk', to, ...chunk });
 }
 
 /** Takes the entries that `nextEntries` requested. `entries` is undefined if the driver could not read them. */

@@ -8,6 +8,7 @@ export interface SnapshotChunk {
   readonly offset: number;
   readonly data: Uint8Array;
   readonly done: boolean;
+  readonly compressed?: Uint8Array;
 }
 
 /** A leader's request to read part of a snapshot. */

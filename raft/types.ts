@@ -88,6 +88,8 @@ export type Message =
       readonly offset: number;
       readonly data: Uint8Array;
       readonly done: boolean;
+      /** A shorter form of `data`, which Raft only passes to the transport. */
+      readonly compressed?: Uint8Array;
     })
   | (Addressed & {
       readonly type: 'snapshot-chunk-response';
@@ -288,9 +290,7 @@ export interface RaftNode {
   /** Answers one of `snapshotReads`. Pass undefined if no snapshot is available; the read is retried later. */
   provideSnapshotChunk(
     to: MemberId,
-    chunk:
-      | { readonly meta: SnapshotMeta; readonly offset: number; readonly data: Uint8Array; readonly done: boolean }
-      | undefined,
+    chunk: Omit<Extract<Message, { type: 'snapshot-chunk' }>, keyof Addressed | 'type'> | undefined,
   ): void;
   /**
    * Answers one of `logReads` with entries from its index on. If there are none, the read is repeated. Pass undefined

@@ -28,6 +28,8 @@ export interface SnapshotRead {
   readonly offset: number;
   readonly maxBytes: number;
   readonly minIndex: Index;
+  /** Adds the compressed form, if the bytes have a shorter one. */
+  readonly compresses?: boolean;
 }
 
 export type SnapshotPart = NonNullable<Parameters<RaftNode['provideSnapshotChunk']>[1]>;
@@ -60,7 +62,7 @@ export class SnapshotSender {
    * Returns a chunk of the snapshot that a follower has started, or of the newest. Undefined if that snapshot is gone.
    */
   read({ meta, offset, maxBytes }: Ready['snapshotReads'][number]): Promise<SnapshotPart | undefined> {
-    return this.readFor({ index: meta?.index ?? NEWEST, offset, maxBytes, minIndex: NEWEST });
+    return this.readFor({ index: meta?.index ?? NEWEST, offset, maxBytes, minIndex: NEWEST, compresses: true });
   }
 
   /** Like `read`, for any caller. Errors: DiskError, after which the next read begins a new snapshot. */
@@ -91,9 +93,9 @@ export class SnapshotSender {
     await this.release();
   }
 
-  async #read(source: Source, { offset, maxBytes }: SnapshotRead): Promise<SnapshotPart> {
+  async #read(source: Source, { offset, maxBytes, compresses = false }: SnapshotRead): Promise<SnapshotPart> {
     try {
-      const bytes = await source.read({ offset, maxBytes });
+      const bytes = await source.read({ offset, maxBytes, compresses });
       this.#options.budget.passed(bytes.data.length);
       return { meta: source.meta, offset, ...bytes };
     } catch (error) {

@@ -80,6 +80,11 @@ export function releaseRefusalOf({ from, protocolRevision, addresses, lineage }:
   return `${sender} runs a release of Keelson before ${PREVIOUS_RELEASE}, which cannot run beside this one. Install ${PREVIOUS_RELEASE} first on each member that has no leader, and stop no other until those are ready`;
 }
 
+/** Reports whether the sender reads compressed snapshot chunks, which 0.7.0 does not. */
+export function takesCompressed({ protocolRevision }: PeerHello): boolean {
+  return protocolRevision > PREVIOUS_REVISION;
+}
+
 /** Returns the reason to reject an incoming hello, if any. */
 export function refusalOf(self: PeerIdentity, hello: PeerHello): string | undefined {
   if (hello.protocolVersion !== PEER_PROTOCOL_VERSION) {

@@ -6,6 +6,7 @@ import { Ticker } from '../../io/timers.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { FrameReader, framed } from './frames.ts';
+import { takesCompressed } from './hello.ts';
 
 /** The dependencies and callbacks of a link. */
 export interface LinkOptions {
@@ -37,6 +38,7 @@ export class PeerLink {
   readonly #options: LinkOptions;
   #connection: Connection | undefined;
   #open = false;
+  #takesCompressed = false;
   #openSinceMs: number | undefined;
   readonly #backoff = new Backoff({ firstMs: PEER_LIMITS.firstBackoffMs, longestMs: PEER_LIMITS.lastBackoffMs });
   #cancelTimer: () => void = () => undefined;
@@ -61,6 +63,11 @@ export class PeerLink {
   /** When the link opened, on the monotonic clock; undefined while it is closed. */
   get openSinceMs(): number | undefined {
     return this.#openSinceMs;
+  }
+
+  /** Whether the connected peer reads compressed snapshot chunks. */
+  get takesCompressed(): boolean {
+    return this.#takesCompressed;
   }
 
   /** The reason why the last connection or connection attempt failed. */
@@ -176,6 +183,7 @@ export class PeerLink {
     }
     this.#cancelTimer();
     this.#open = true;
+    this.#takesCompressed = takesCompressed(frame.hello);
     this.#openSinceMs = this.#options.clock.nowMs();
     this.#backoff.reset();
     this.#watchSilence(connection);

@@ -2,6 +2,7 @@ import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { allocateBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { RaftConfState, RaftEntry, RaftMessage, RaftSnapshotMeta } from '../../proto/gen/peer.ts';
 import type { ConfState, Entry, Message, SnapshotMeta } from '../../raft/types.ts';
+import { decompressChunk } from '../../storage/snapshots/compression.ts';
 
 const NORMAL = 0;
 const CONF = 1;
@@ -11,12 +12,20 @@ const KEPT_TIMES = 16;
 /** All messages except appends, which AppendEncoder encodes. */
 export type Unshared = Exclude<Message, { readonly type: 'append' }>;
 
-/** Converts a Raft message to its wire form. */
-export function toWire(message: Unshared): RaftMessage {
-  return { from: message.from, to: message.to, term: message.term, body: bodyOf(message) };
+/** What the peer that gets a message supports. */
+interface Receiver {
+  readonly takesCompressed: boolean;
 }
 
-/** Converts a wire message, or returns undefined if its type is unknown. Its numbers are not validated. */
+/** Converts a Raft message to its wire form. */
+export function toWire(message: Unshared, peer: Receiver = { takesCompressed: false }): RaftMessage {
+  return { from: message.from, to: message.to, term: message.term, body: bodyOf(message, peer) };
+}
+
+/**
+ * Converts a wire message, or returns undefined if its type is unknown. Its numbers are not validated.
+ * Errors: SnapshotError CORRUPT for a chunk that cannot be decompressed.
+ */
 export function fromWire(wire: RaftMessage): Message | undefined {
   // List the fields explicitly: this runs for every message, and a spread costs ten times as much.
   const from = wire.from as MemberId;
@@ -79,7 +88,8 @@ export function fromWire(wire: RaftMessage): Message | undefined {
         context: body.heartbeatResponse.context,
       };
     case 'snapshotChunk': {
-      const { meta, offset, data, done } = body.snapshotChunk;
+      const { meta, offset, compressed, done } = body.snapshotChunk;
+      const data = compressed.length > 0 ? decompressChunk(compressed) : body.snapshotChunk.data;
       return { from, to, term, type: 'snapshot-chunk', meta: metaFromWire(meta), offset, data, done };
     }
     case 'snapshotChunkResponse': {
@@ -105,7 +115,7 @@ export function fromWire(wire: RaftMessage): Message | undefined {
   }
 }
 
-function bodyOf(message: Unshared): RaftMessage['body'] {
+function bodyOf(message: Unshared, { takesCompressed }: Receiver): RaftMessage['body'] {
   switch (message.type) {
     case 'pre-vote':
       return { case: 'preVote', preVote: message };
@@ -121,8 +131,11 @@ function bodyOf(message: Unshared): RaftMessage['body'] {
       return { case: 'heartbeat', heartbeat: message };
     case 'heartbeat-response':
       return { case: 'heartbeatResponse', heartbeatResponse: message };
-    case 'snapshot-chunk':
-      return { case: 'snapshotChunk', snapshotChunk: message };
+    case 'snapshot-chunk': {
+      const compressed = (takesCompressed ? message.compressed : undefined) ?? EMPTY_BYTES;
+      const data = compressed.length > 0 ? EMPTY_BYTES : message.data;
+      return { case: 'snapshotChunk', snapshotChunk: { ...message, data, compressed } };
+    }
     case 'snapshot-chunk-response':
       return { case: 'snapshotChunkResponse', snapshotChunkResponse: message };
     case 'propose': {

@@ -203,15 +203,15 @@ export class Peers {
     for (const message of messages) {
       const peer = this.#peers.get(message.to);
       const link = message.type === 'snapshot-chunk' ? peer?.bulk : peer?.control;
-      const sent = link?.send(...this.#encode(message));
+      const sent = link?.send(...this.#encode(message, link));
       if (sent !== true) this.#options.onUnreachable(message.to);
     }
     this.#appends.forget();
   }
 
-  #encode(message: Message): readonly Uint8Array[] {
+  #encode(message: Message, link: PeerLink): readonly Uint8Array[] {
     if (message.type === 'append') return this.#appends.encode(message);
-    return [encodePeerFrame({ frame: { case: 'raft', raft: toWire(message) } })];
+    return [encodePeerFrame({ frame: { case: 'raft', raft: toWire(message, link) } })];
   }
 
   /**

@@ -1071,8 +1071,9 @@ export interface RaftSnapshotChunk {
   readonly offset: number;
   readonly data: Uint8Array;
   readonly done: boolean;
+  readonly compressed: Uint8Array;
 }
-export const EMPTY_RAFT_SNAPSHOT_CHUNK: RaftSnapshotChunk = { meta: undefined, offset: 0, data: EMPTY_BYTES, done: false };
+export const EMPTY_RAFT_SNAPSHOT_CHUNK: RaftSnapshotChunk = { meta: undefined, offset: 0, data: EMPTY_BYTES, done: false, compressed: EMPTY_BYTES };
 export function encodeRaftSnapshotChunk(message: RaftSnapshotChunk): Uint8Array {
   return encode(message, writeRaftSnapshotChunk);
 }
@@ -1088,13 +1089,15 @@ export function writeRaftSnapshotChunk(w: Writer, m: RaftSnapshotChunk): void {
   if (m.offset !== 0) w.uint64(16, m.offset);
   if (m.data.length !== 0) w.bytes(26, m.data);
   if (m.done) w.bool(32, m.done);
+  if (m.compressed.length !== 0) w.bytes(42, m.compressed);
 }
-const KNOWN_RAFT_SNAPSHOT_CHUNK: ReadonlySet<number> = new Set([1, 2, 3, 4]);
+const KNOWN_RAFT_SNAPSHOT_CHUNK: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
 export function readRaftSnapshotChunk(r: Reader): RaftSnapshotChunk {
   let meta: RaftSnapshotMeta | undefined;
   let offset = 0;
   let data: Uint8Array = EMPTY_BYTES;
   let done = false;
+  let compressed: Uint8Array = EMPTY_BYTES;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -1112,11 +1115,14 @@ export function readRaftSnapshotChunk(r: Reader): RaftSnapshotChunk {
       case 32:
         done = r.bool();
         break;
+      case 42:
+        compressed = r.bytes();
+        break;
       default:
         r.skip(tag, 'RaftSnapshotChunk', KNOWN_RAFT_SNAPSHOT_CHUNK);
     }
   }
-  return { meta, offset, data, done };
+  return { meta, offset, data, done, compressed };
 }
 
 export interface RaftSnapshotChunkResponse {

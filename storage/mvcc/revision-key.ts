@@ -26,10 +26,9 @@ export function decodeRevisionKey(
 
 /** Converts a row key to etcd's form: main, '_', sub, and 't' for a tombstone. */
 export function etcdRevisionKey(key: Uint8Array): Uint8Array {
-  const longer = new Uint8Array(key.length + 1);
-  longer.set(key.subarray(0, 8));
+  const longer = allocateBytes(key.length + 1);
+  for (let i = 0; i < key.length; i++) longer[i < 8 ? i : i + 1] = key[i] as number;
   longer[8] = SEPARATOR;
-  longer.set(key.subarray(8), 9);
   return longer;
 }
 

@@ -8,6 +8,9 @@ export const SNAPSHOT_LIMITS = {
   maxBlockBytes: 256 * 1024 * 1024,
   /** The sender keeps this many blocks, for chunks that it sends again and for followers at other offsets. */
   recentBlocks: 4,
+  /** A chunk is sent compressed if that saves this share of it. A larger chunk is never compressed or decompressed. */
+  leastSaving: 1 / 4,
+  maxCompressedChunkBytes: 4 * 1024 * 1024,
   /** Bytes read from the backend at a time. Those beyond a block's end are read again for the next. */
   scanBytes: 64 * 1024,
   /** Members named in a snapshot's configuration; a cluster has a handful. */

@@ -3,18 +3,22 @@ import type { SnapshotMeta } from '../../raft/types.ts';
 import type { BackendOp, BackendView, ViewReader } from '../backend/backend.ts';
 import { KEYSPACES } from '../backend/keyspaces.ts';
 import { piecesOf } from '../backend/pieces.ts';
+import { compressChunk } from './compression.ts';
 import { encodeBlock, encodeHeader, encodeTrailer, type SnapshotHeader, sizeOfRow } from './format.ts';
 import { SNAPSHOT_LIMITS } from './limits.ts';
 
 export interface SnapshotRange {
   readonly offset: number;
   readonly maxBytes: number;
+  readonly compresses: boolean;
 }
 
 /** Bytes of a snapshot. `done` marks the last. */
 export interface SnapshotBytes {
   readonly data: Uint8Array;
   readonly done: boolean;
+  /** Set if the request has asked for it and `data` compresses. */
+  readonly compressed?: Uint8Array;
 }
 
 /** Runs a SnapshotSource. */
@@ -23,7 +27,11 @@ export const SNAPSHOT_READER: ViewReader<SnapshotHeader, SnapshotRange, Snapshot
   name: 'SNAPSHOT_READER',
   start: (view, header) => {
     const source = new SnapshotSource(view, header);
-    return ({ offset, maxBytes }) => source.read(offset, maxBytes);
+    return async ({ offset, maxBytes, compresses }) => {
+      const bytes = await source.read(offset, maxBytes);
+      const compressed = compresses ? compressChunk(bytes.data) : undefined;
+      return { ...bytes, ...(compressed && { compressed }) };
+    };
   },
 };
 

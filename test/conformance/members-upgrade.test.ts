@@ -1,6 +1,7 @@
 /** Plain members go from the previous release to this version and back, one at a time, while clients write. */
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -29,7 +30,7 @@ async function post({ clientUrl }: MemberLayout, path: string, body: object): Pr
   return JSON.parse(text) as Response;
 }
 
-test(`members of ${LATEST_RELEASE} and of this version lead, follow and join each other, and lose no write`, async (t) => {
+test(`members of ${LATEST_RELEASE} and of this version lead, follow and send snapshots to each other, and lose no write`, async (t) => {
   const previous = await releaseProgram(LATEST_RELEASE);
   const folder = await temporaryFolder();
   const all = await layOutMembers(folder.path, 3);
@@ -59,6 +60,8 @@ test(`members of ${LATEST_RELEASE} and of this version lead, follow and join eac
     await rm(member.dataDir, { recursive: true });
     await eventually('the addition', () => post(via, 'cluster/member/add', { peerURLs: [member.peerUrl] }), WAIT);
     await launch(member, program, '--initial-cluster-state=existing');
+    const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
+    assert.match(metrics, /^keelson_snapshots_installed_total [1-9]/m);
   };
   /** Makes a member the leader, and has every member renew a lease and write. */
   const lead = async (member: MemberLayout): Promise<void> => {
@@ -76,6 +79,11 @@ test(`members of ${LATEST_RELEASE} and of this version lead, follow and join eac
   };
 
   await Promise.all(all.map((member) => launch(member, previous)));
+  // This version reads so large a store on another thread, and could compress its last part.
+  for (let i = 0; i < 24; i++) {
+    const value = (i < 20 ? randomBytes(1e6) : Buffer.alloc(1e6, `text ${i}`)).toString('base64');
+    await eventually('a large value', () => post(first, 'kv/put', { key: btoa(`large/${i}`), value }), WAIT);
+  }
   // Two writers on each member make a follower forward batches.
   const writers = [...all, ...all].map(async (member, writer) => {
     for (let i = 0; !isDone; i++) {
@@ -96,6 +104,8 @@ test(`members of ${LATEST_RELEASE} and of this version lead, follow and join eac
   await lead(first);
   await install(second, KEELSON);
   await install(third, KEELSON);
+  await lead(first);
+  await replace(second, KEELSON, first);
   await lead(third);
   await install(first, previous);
   await lead(first);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { Prng } from '../../base/prng.ts';
+import { compressQuickly } from '../../io/compressible.ts';
 import { AppendEncoder } from '../../member/peers/append-encoder.ts';
 import { FrameError, FrameReader, framed } from '../../member/peers/frames.ts';
 import { fromWire, keptData, toWire } from '../../member/peers/message-codec.ts';
@@ -11,6 +13,7 @@ import { nextAddress } from '../../member/peers/peers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../proto/gen/peer.ts';
 import type { Entry, Message } from '../../raft/types.ts';
+import { compressChunk } from '../../storage/snapshots/compression.ts';
 import { until } from '../kit/wait.ts';
 import { destroyClusters, freePort, RealCluster } from './kit.ts';
 
@@ -121,6 +124,24 @@ test('every consensus message round-trips', () => {
     assert.ok(frame?.case === 'raft');
     assert.deepEqual(plain(fromWire(frame.raft)), plain(message));
   }
+});
+
+test('a snapshot chunk is compressed only if it shrinks, and only for a peer that reads that', () => {
+  const conf = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+  const meta = { index: 7 as Index, term: 2 as Term, conf };
+  const address = { from: 1n as MemberId, to: 2n as MemberId, term: 2 as Term };
+  const data = Buffer.alloc(512 * 1024, 'apiVersion: v1');
+  const chunk = { ...address, type: 'snapshot-chunk', meta, offset: 0, data, done: false } as const;
+  const sent = (compressed: Uint8Array | undefined, takesCompressed: boolean) => {
+    const raft = toWire({ ...chunk, ...(compressed && { compressed }) }, { takesCompressed });
+    assert.deepEqual(plain(fromWire(raft)), plain(chunk));
+    return encodePeerFrame({ frame: { case: 'raft', raft } }).length;
+  };
+  assert.ok(sent(compressChunk(data), true) < data.length / 10);
+  assert.equal(sent(compressChunk(data), false), sent(undefined, true));
+  assert.equal(compressChunk(randomBytes(data.length)), undefined);
+  for (const invalid of [Buffer.from('not Brotli'), compressQuickly(Buffer.alloc(5 * 1024 * 1024))])
+    assert.throws(() => sent(invalid, true), { code: 'CORRUPT' });
 });
 
 /** A message in a form that is compared quickly: bytes as text, fields in one order. */

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +32,7 @@ async function filled(t: TestContext, options: RocksOptions = { leastThreadedByt
 /** Returns revision `i`, and a row of the other column family that counts the revisions. */
 function batch(i: number): readonly BackendOp[] {
   return [
-    { op: 'put', space: 'revision', key: key(String(i).padStart(8, '0')), value: Buffer.alloc(3000, i) },
+    { op: 'put', space: 'revision', key: key(String(i).padStart(8, '0')), value: randomBytes(3000) },
     { op: 'put', space: 'meta', key: key('count'), value: key(String(i)) },
   ];
 }
