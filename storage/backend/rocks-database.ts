@@ -94,7 +94,12 @@ export async function openDatabase(
       throw error;
     }
     const others = isApart
-      ? revisions.use(OTHERS, { writeBufferSize: BACKEND_LIMITS.othersBufferBytes, disableWAL: true })
+      ? revisions.use(OTHERS, {
+          writeBufferSize: BACKEND_LIMITS.othersBufferBytes,
+          disableWAL: true,
+          // The package rejects a change of this family's compression, so 0.7.0 and this version must agree on it.
+          compression: 'none',
+        })
       : revisions;
     // Do not wait for a write stall to end: flushing is what ends it.
     const flush = (): Promise<void> => revisions.flush({ allowWriteStall: true });
