@@ -109,7 +109,7 @@ export class Scrubber {
   #onError(error: unknown): void {
     if (error instanceof DiskError && error.code === 'CLOSED') return;
     this.#pass = undefined;
-    this.#nextPassMs = this.#options.clock.nowMs() + this.#options.limits.scrubEveryMs;
+    this.#nextStepMs = this.#options.clock.nowMs() + this.#options.limits.scrubEveryMs;
     this.#options.onFailure(error);
   }
 }
