@@ -118,7 +118,8 @@ export class PeerNetwork {
         const [first] = reader.read(chunk);
         if (first === undefined) return;
         const { frame } = decodePeerFrame(first);
-        line.dialer = frame?.case === 'hello' ? frame.hello.from : undefined;
+        if (frame?.case === 'hello') line.dialer = frame.hello.from;
+        else if (frame?.case === 'callBack') line.dialer = frame.callBack.from;
       } catch {
         // Not a member's connection. Let it through, to be rejected.
       }

@@ -9,6 +9,7 @@ import { emptiedDisks } from './emptied-disks.ts';
 import { failover } from './failover.ts';
 import { farApart } from './far-apart.ts';
 import { figureEight } from './figure-eight.ts';
+import { firewalls } from './firewalls.ts';
 import { leases } from './leases.ts';
 import { life } from './life.ts';
 import { members } from './members.ts';
@@ -41,6 +42,7 @@ export const PROFILES = {
   failover,
   'far-apart': farApart,
   'figure-eight': figureEight,
+  firewalls,
   leases,
   life,
   members,

@@ -30,6 +30,7 @@ export const PROFILE_NAMES = [
   'declared',
   'sequences',
   'repairs',
+  'firewalls',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -5,6 +5,7 @@ import {
   decodePeerFrame,
   encodePeerFrame,
   type PeerCall,
+  type PeerCallBack,
   type PeerFrame,
   type PeerHello,
   type RaftMessage,
@@ -21,13 +22,15 @@ export interface AcceptorOptions {
   /** Reports whether a member was removed. A removed member cannot reconnect. */
   readonly isRemoved: (member: bigint) => boolean;
   /** Called when a member of this cluster has sent its id and addresses. */
-  readonly onHello: (from: bigint, addresses: readonly string[]) => void;
+  readonly onHello: (hello: PeerHello) => void;
   readonly onRaft: (message: RaftMessage) => void;
   /** Handles a call. A StoreError is returned to the caller. `from` is 0 for a member that is about to join. */
   readonly onCall: (from: bigint, call: PeerQuestion) => PeerResult | Promise<PeerResult>;
   readonly onRefused: (remote: string, reason: string) => void;
   /** Called when bytes arrive after a valid hello. */
-  readonly onReceived: (from: bigint, sizeBytes: number) => void;
+  readonly onReceived: (hello: PeerHello, sizeBytes: number) => void;
+  /** Called for a connection that begins with this frame. Reports whether a link has taken it over. */
+  readonly onCallBack: (frame: PeerCallBack) => boolean;
 }
 
 const REMOVED = 'a member that was removed';
@@ -70,7 +73,7 @@ class Serving {
   receive(chunk: Uint8Array): void {
     if (this.#ended) return;
     if (this.#hello !== undefined) {
-      this.#options.onReceived(this.#hello.from, chunk.length);
+      this.#options.onReceived(this.#hello, chunk.length);
       this.#sendReceipt();
     }
     try {
@@ -100,9 +103,15 @@ class Serving {
     const hello = this.#hello;
     if (frame === undefined) return; // a ping, or an unknown frame type from a newer version
     if (frame.case === 'hello') this.#onHello(frame.hello);
+    else if (hello === undefined && frame.case === 'callBack') this.#onCallBack(frame.callBack);
     else if (hello === undefined) this.#refuse('the first frame was not a hello');
     else if (frame.case === 'call') this.#onCall(hello, frame.call);
     else if (frame.case === 'raft') this.#onRaft(hello, frame.raft);
+  }
+
+  #onCallBack(frame: PeerCallBack): void {
+    if (this.#options.onCallBack(frame)) this.end();
+    else this.#refuse('a call back that this member does not wait for');
   }
 
   #onHello(hello: PeerHello): void {
@@ -119,7 +128,7 @@ class Serving {
     }
     this.#hello = hello;
     this.#nextReceiptMs = this.#options.clock.nowMs() + PEER_LIMITS.receiptMs;
-    if (!isJoining(hello)) this.#options.onHello(hello.from, hello.addresses);
+    if (!isJoining(hello)) this.#options.onHello(hello);
   }
 
   #onRaft(hello: PeerHello, message: RaftMessage): void {

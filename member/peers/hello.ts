@@ -64,6 +64,11 @@ export function joiningIdentity(serverVersion: string): PeerIdentity {
   };
 }
 
+/** Reports whether the sender is a running member that opens a connection on request (`call-backs.ts`). */
+export function callsBack({ protocolRevision, addresses }: PeerHello): boolean {
+  return protocolRevision > PREVIOUS_REVISION && addresses.length > 0;
+}
+
 /** Reports whether the sender is about to join. It knows neither its cluster id nor its own. */
 export function isJoining(hello: PeerHello): boolean {
   return hello.clusterId === 0n && hello.from === 0n;

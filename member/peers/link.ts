@@ -1,7 +1,7 @@
 import { Backoff } from '../../base/backoff.ts';
 import { messageOf } from '../../base/error-message.ts';
 import type { Random } from '../../base/random.ts';
-import type { Clock, Connection, Network } from '../../io/interfaces.ts';
+import { type Clock, type Connection, type Network, NetworkError } from '../../io/interfaces.ts';
 import { Ticker } from '../../io/timers.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
@@ -17,11 +17,14 @@ export interface LinkOptions {
   readonly checks: Ticker;
   /** Returns the `host:port` for the next attempt, or undefined if none is known. */
   readonly address: () => string | undefined;
+  /** Lets the peer open the connection, if this member cannot. See CallBacks. */
+  readonly callBack: { canAsk(): boolean; ask(): Promise<Connection> };
   readonly hello: () => PeerHello;
   /** Returns the reason to reject the peer's hello, if any. */
   readonly refusal: (hello: PeerHello) => string | undefined;
   readonly onFrame: (frame: PeerFrame['frame']) => void;
-  readonly onOpen: (events: { readonly roundTripMs: number }) => void;
+  /** `dialFailure` is set if the peer has called back. */
+  readonly onOpen: (events: { readonly roundTripMs: number; readonly dialFailure: string | undefined }) => void;
   /** Called when the connection or a connection attempt fails. If `wasOpen`, frames may have been lost. */
   readonly onDown: (reason: string, wasOpen: boolean) => void;
 }
@@ -45,6 +48,10 @@ export class PeerLink {
   #closed = false;
   /** Whether the link is waiting for its next connection attempt. */
   #isWaiting = false;
+  /** Whether the last attempt dialed a peer that was known to run, and has not succeeded. */
+  #isDialInVain = false;
+  /** Why dialing failed, while the link uses a call back instead. */
+  #dialFailure: string | undefined;
   #congested = false;
   #queue: (readonly Uint8Array[])[] = [];
   #queuedBytes = 0;
@@ -123,18 +130,26 @@ export class PeerLink {
   }
 
   async #connect(): Promise<void> {
-    const { network, address, clock } = this.#options;
+    const { network, address, clock, callBack } = this.#options;
     const startMs = clock.nowMs();
-    const target = address();
+    const canAsk = callBack.canAsk();
+    const asks = canAsk && this.#isDialInVain;
+    this.#isDialInVain = canAsk && !asks;
+    this.#dialFailure = asks ? this.#lastFailure : undefined;
+    const target = asks ? '' : address();
     if (target === undefined) {
       this.#retry('no address is known', false);
       return;
     }
     try {
-      const connection = await network.connect(target, { timeoutMs: PEER_LIMITS.connectTimeoutMs });
+      const connection = await (asks
+        ? callBack.ask()
+        : network.connect(target, { timeoutMs: PEER_LIMITS.connectTimeoutMs }));
       if (this.#closed) connection.close();
       else this.#greet(connection);
     } catch (error) {
+      // A call back must not get around a certificate that this member rejects.
+      if (error instanceof NetworkError && error.code === 'TLS') this.#isDialInVain = false;
       this.#retry(messageOf(error), false, clock.nowMs() - startMs);
     }
   }
@@ -184,10 +199,11 @@ export class PeerLink {
     this.#cancelTimer();
     this.#open = true;
     this.#takesCompressed = takesCompressed(frame.hello);
+    this.#isDialInVain = false;
     this.#openSinceMs = this.#options.clock.nowMs();
     this.#backoff.reset();
     this.#watchSilence(connection);
-    this.#options.onOpen({ roundTripMs: this.#openSinceMs - startMs });
+    this.#options.onOpen({ roundTripMs: this.#openSinceMs - startMs, dialFailure: this.#dialFailure });
   }
 
   /** Gives up a silent connection. TCP would retransmit ever more rarely, and for minutes. */

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, Network } from '../../io/interfaces.ts';
+import type { Clock, Connection, Network } from '../../io/interfaces.ts';
 import { hasExited } from '../../io/process-exit.ts';
 import type { Ticker } from '../../io/timers.ts';
 import { encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
@@ -9,8 +9,9 @@ import type { Message } from '../../raft/types.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { serveConnection } from './acceptor.ts';
 import { AppendEncoder } from './append-encoder.ts';
+import { CallBacks } from './call-backs.ts';
 import { NotSentError, PeerCalls, type PeerQuestion, type PeerResult } from './calls.ts';
-import { helloTo, hex, isJoining, isSameCluster, type PeerIdentity, refusalOf } from './hello.ts';
+import { callsBack, helloTo, hex, isJoining, isSameCluster, type PeerIdentity, refusalOf } from './hello.ts';
 import { createLinkChecks, PeerLink } from './link.ts';
 import { fromWire, toWire } from './message-codec.ts';
 
@@ -31,7 +32,9 @@ export type PeerEvent =
       readonly reason: string;
       readonly wasConnected: boolean;
     }
-  /** The peer accepts this member's connections, but opens none to it. */
+  /** This member cannot dial the peer, which has opened a connection for it. */
+  | { readonly type: 'cannotConnectToPeer'; readonly peer: bigint; readonly reason: string; readonly advice: string }
+  /** The peer accepts this member's connections, but cannot open one to it. */
   | { readonly type: 'peerCannotConnect'; readonly peer: bigint; readonly advice: string }
   | { readonly type: 'refused'; readonly remote: string; readonly reason: string };
 
@@ -89,6 +92,8 @@ interface Route {
 /** The maximum length of a host name with its port. */
 const MAX_ADDRESS = 262;
 
+const CHECK_NETWORK = 'check the firewalls and the advertised peer URLs';
+
 /** Manages the connections to and from the other members. */
 export class Peers {
   readonly #options: PeersOptions;
@@ -98,6 +103,7 @@ export class Peers {
   readonly #listeners: { readonly address: string; close(): Promise<void> }[] = [];
   readonly #appends = new AppendEncoder();
   readonly #checks: Ticker;
+  readonly #callBacks: CallBacks;
   #closed = false;
   /** Bytes received by member. An entry is removed with the member's links. */
   readonly #received = new Map<bigint, number>();
@@ -107,35 +113,47 @@ export class Peers {
   constructor(options: PeersOptions) {
     this.#options = options;
     this.#checks = createLinkChecks(options.clock, options.electionMs);
+    this.#callBacks = new CallBacks({ ...options, serve: (connection) => this.#serve(connection) });
   }
 
   /** Listens for peers on an additional address and returns the bound `host:port`. Errors: NetworkError. */
   async listen(address: string): Promise<string> {
-    const { network, clock, self, isRemoved, onMessage, onCall, onEvent, onHeard } = this.#options;
-    const listener = await network.listen(address, (connection) => {
-      if (this.#closed) {
-        connection.close();
-        return;
-      }
-      serveConnection(connection, {
-        clock,
-        self,
-        isRemoved,
-        onHello: (from, addresses) => {
-          this.#meet(from as MemberId, addresses);
-          onHeard(from as MemberId);
-        },
-        onRaft: (wire) => {
-          const message = fromWire(wire);
-          if (message !== undefined && !this.#closed) onMessage(message);
-        },
-        onCall,
-        onReceived: (from, sizeBytes) => this.#received.set(from, (this.#received.get(from) ?? 0) + sizeBytes),
-        onRefused: (remote, reason) => onEvent({ type: 'refused', remote, reason }),
-      });
-    });
+    const listener = await this.#options.network.listen(address, (connection) => this.#serve(connection));
     this.#listeners.push(listener);
     return listener.address;
+  }
+
+  #serve(connection: Connection): void {
+    if (this.#closed) {
+      connection.close();
+      return;
+    }
+    const { clock, self, isRemoved, onMessage, onCall, onEvent, onHeard } = this.#options;
+    const heard = (hello: PeerHello): void => {
+      if (callsBack(hello)) this.#callBacks.heard(hello.from as MemberId, connection);
+    };
+    connection.onClose(() => this.#callBacks.closed(connection));
+    serveConnection(connection, {
+      clock,
+      self,
+      isRemoved,
+      onHello: (hello) => {
+        heard(hello);
+        this.#meet(hello.from as MemberId, hello.addresses);
+        onHeard(hello.from as MemberId);
+      },
+      onRaft: (wire) => {
+        const message = fromWire(wire);
+        if (message !== undefined && !this.#closed) onMessage(message);
+      },
+      onCall,
+      onReceived: (hello, sizeBytes) => {
+        heard(hello);
+        this.#received.set(hello.from, (this.#received.get(hello.from) ?? 0) + sizeBytes);
+      },
+      onCallBack: (frame) => this.#callBacks.take(frame, connection),
+      onRefused: (remote, reason) => onEvent({ type: 'refused', remote, reason }),
+    });
   }
 
   /** The ids of all peers that this member is connected to or is trying to reach. */
@@ -294,14 +312,27 @@ export class Peers {
         address = nextAddress(route, this.#options.movedPeerHosts);
         return address;
       },
+      callBack: {
+        canAsk: () => this.#callBacks.canAsk(id),
+        ask: () => this.#callBacks.ask(id, { isBulk: !handlers.reportsFacts }),
+      },
       hello: () => helloTo(self, id),
       refusal: (hello) => this.#refusal(id, hello),
-      onFrame: handlers.onAnswer,
-      onOpen: ({ roundTripMs }) => {
+      onFrame: (frame) => {
+        if (frame?.case !== 'callBack') handlers.onAnswer(frame);
+        else if (address !== undefined) {
+          if (!frame.callBack.isBulk) this.#reportUndialable(id);
+          void this.#callBacks.answer(id, address, frame.callBack);
+        }
+      },
+      onOpen: ({ roundTripMs, dialFailure }) => {
         down = false;
         if (!handlers.reportsFacts) return;
         onEvent({ type: 'connected', peer: id, roundTripMs });
         this.#expectConnection(id);
+        if (dialFailure === undefined) return;
+        const advice = `let this member connect to ${route.addresses.join(' or ')}: ${CHECK_NETWORK}`;
+        onEvent({ type: 'cannotConnectToPeer', peer: id, reason: dialFailure, advice });
       },
       onDown: (reason, wasOpen) => {
         if (handlers.reportsFacts) this.#expected.get(id)?.();
@@ -315,13 +346,17 @@ export class Peers {
 
   /** Reports a peer that sends nothing although it runs. Peers probe each other every second. */
   #expectConnection(id: MemberId): void {
-    const { clock, self, onEvent } = this.#options;
     const receivedBytes = this.#received.get(id);
-    const advice = `let it connect to ${self.addresses.join(' or ')}: check the firewalls and the advertised peer URLs`;
     const check = (): void => {
-      if (this.#received.get(id) === receivedBytes) onEvent({ type: 'peerCannotConnect', peer: id, advice });
+      if (this.#received.get(id) === receivedBytes) this.#reportUndialable(id);
     };
-    this.#expected.set(id, clock.after(PEER_LIMITS.oneWayMs, check));
+    this.#expected.set(id, this.#options.clock.after(PEER_LIMITS.oneWayMs, check));
+  }
+
+  #reportUndialable(peer: MemberId): void {
+    const { self, onEvent } = this.#options;
+    const advice = `let it connect to ${self.addresses.join(' or ')}: ${CHECK_NETWORK}`;
+    onEvent({ type: 'peerCannotConnect', peer, advice });
   }
 
   async #checkExit(id: MemberId, address: string): Promise<void> {
@@ -347,6 +382,7 @@ export class Peers {
     this.#strangers.delete(id);
     this.#peers.delete(id);
     this.#received.delete(id);
+    this.#callBacks.drop(id);
     this.#expected.get(id)?.();
     this.#expected.delete(id);
     peer.control.close();

@@ -71,6 +71,7 @@ export interface PeerFrame {
     | { readonly case: 'raft'; readonly raft: RaftMessage }
     | { readonly case: 'call'; readonly call: PeerCall }
     | { readonly case: 'answer'; readonly answer: PeerAnswer }
+    | { readonly case: 'callBack'; readonly callBack: PeerCallBack }
     | undefined;
 }
 export const EMPTY_PEER_FRAME: PeerFrame = { frame: undefined };
@@ -106,10 +107,16 @@ export function writePeerFrame(w: Writer, m: PeerFrame): void {
       w.close(start);
       break;
     }
+    case 'callBack': {
+      const start = w.open(42);
+      writePeerCallBack(w, m.frame.callBack);
+      w.close(start);
+      break;
+    }
     case undefined:
   }
 }
-const KNOWN_PEER_FRAME: ReadonlySet<number> = new Set([1, 2, 3, 4]);
+const KNOWN_PEER_FRAME: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
 export function readPeerFrame(r: Reader): PeerFrame {
   let frame: PeerFrame['frame'];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -138,11 +145,57 @@ export function readPeerFrame(r: Reader): PeerFrame {
         r.leave(outer);
         break;
       }
+      case 42: {
+        const outer = r.enter();
+        frame = { case: 'callBack', callBack: readPeerCallBack(r) };
+        r.leave(outer);
+        break;
+      }
       default:
         r.skip(tag, 'PeerFrame', KNOWN_PEER_FRAME);
     }
   }
   return { frame };
+}
+
+export interface PeerCallBack {
+  readonly token: bigint;
+  readonly isBulk: boolean;
+  readonly from: bigint;
+}
+export const EMPTY_PEER_CALL_BACK: PeerCallBack = { token: 0n, isBulk: false, from: 0n };
+export function encodePeerCallBack(message: PeerCallBack): Uint8Array {
+  return encode(message, writePeerCallBack);
+}
+export function decodePeerCallBack(bytes: Uint8Array): PeerCallBack {
+  return decode(bytes, readPeerCallBack);
+}
+export function writePeerCallBack(w: Writer, m: PeerCallBack): void {
+  if (m.token !== 0n) w.bigint(8, m.token);
+  if (m.isBulk) w.bool(16, m.isBulk);
+  if (m.from !== 0n) w.bigint(24, m.from);
+}
+const KNOWN_PEER_CALL_BACK: ReadonlySet<number> = new Set([1, 2, 3]);
+export function readPeerCallBack(r: Reader): PeerCallBack {
+  let token = 0n;
+  let isBulk = false;
+  let from = 0n;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        token = r.uint64Big();
+        break;
+      case 16:
+        isBulk = r.bool();
+        break;
+      case 24:
+        from = r.uint64Big();
+        break;
+      default:
+        r.skip(tag, 'PeerCallBack', KNOWN_PEER_CALL_BACK);
+    }
+  }
+  return { token, isBulk, from };
 }
 
 export interface PeerHello {

@@ -28,6 +28,7 @@ export async function listenWhileWaiting(
     onRaft: ignore,
     onRefused: ignore,
     onReceived: ignore,
+    onCallBack: () => false,
   };
   const listeners: { close(): Promise<void> }[] = [];
   const close = async (): Promise<void> => void (await Promise.all(listeners.map((listener) => listener.close())));

@@ -30,6 +30,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'removed',
   'peerSeceded',
   'peerCannotConnect',
+  'cannotConnectToPeer',
   'snapshotFailed',
   'repaired',
   'alarm',

@@ -30,12 +30,16 @@ test('members keep their quorum while the name service fails', async () => {
   }
 });
 
-test('damaged members repair themselves', async () => {
-  for (const seed of variants(FIXED_SEEDS, 2)) {
-    const report = await runSeed(seed, { profile: 'repairs' });
-    assert.deepEqual(report.findings, [], `${replay(seed)} --profile repairs`);
-  }
-});
+for (const [profile, name] of [
+  ['repairs', 'damaged members repair themselves'],
+  ['firewalls', 'a member behind a firewall serves in the quorum'],
+] as const)
+  test(name, async () => {
+    for (const seed of variants(FIXED_SEEDS, 2)) {
+      const report = await runSeed(seed, { profile });
+      assert.deepEqual(report.findings, [], `${replay(seed)} --profile ${profile}`);
+    }
+  });
 
 test('declared members survive the steps of a chart', async () => {
   for (const seed of variants(FIXED_SEEDS, 4)) {

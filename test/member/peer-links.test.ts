@@ -4,12 +4,12 @@ import type { MemberId, Term } from '../../base/brand.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { Random } from '../../base/random.ts';
-import type { Connection } from '../../io/interfaces.ts';
+import { type Connection, NetworkError } from '../../io/interfaces.ts';
 import { Proposals } from '../../member/clients/proposals.ts';
 import { type AcceptorOptions, serveConnection } from '../../member/peers/acceptor.ts';
 import { PeerDialog } from '../../member/peers/dialog.ts';
 import { FrameReader, framed } from '../../member/peers/frames.ts';
-import { helloTo, joiningIdentity, type PeerIdentity, refusalOf } from '../../member/peers/hello.ts';
+import { callsBack, helloTo, joiningIdentity, type PeerIdentity, refusalOf } from '../../member/peers/hello.ts';
 import { createLinkChecks, PeerLink } from '../../member/peers/link.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import {
@@ -83,6 +83,7 @@ for (const [name, fields, refusal] of HELLOS) {
       onRaft: ignore,
       onCall: () => result,
       onReceived: ignore,
+      onCallBack: () => false,
       onRefused: (_, reason) => reasons.push(reason),
     };
     serveConnection(connection, options);
@@ -161,6 +162,7 @@ for (const [name, frameBytes, bytesPerStep, expected] of [
       onFrame: ignore,
       onOpen: ignore,
       address: () => 'there:1',
+      callBack: { canAsk: () => false, ask: () => assert.fail('the peer can be dialed') },
       hello: () => helloTo(identity(1n), 2n),
       refusal: () => undefined,
       onDown: () => {
@@ -173,6 +175,7 @@ for (const [name, frameBytes, bytesPerStep, expected] of [
       onHello: ignore,
       onRaft: ignore,
       onReceived: ignore,
+      onCallBack: () => false,
       isRemoved: () => false,
       onCall: () => assert.fail('no call was sent'),
       onRefused: (_, reason) => assert.fail(reason),
@@ -190,3 +193,43 @@ for (const [name, frameBytes, bytesPerStep, expected] of [
     link.close();
     assert.equal(downMs, expected);
   });
+
+for (const [code, canAsk, expected] of [
+  ['TIMEOUT', true, 'dial ask dial ask'],
+  ['REFUSED', true, 'dial ask dial ask'],
+  ['TIMEOUT', false, 'dial dial dial dial'],
+  ['TLS', true, 'dial dial dial dial'],
+] as const)
+  test(`after ${code} from a peer that is ${canAsk ? 'heard' : 'silent'}, the attempts are: ${expected}`, async () => {
+    const clock = new HandClock();
+    const attempts: string[] = [];
+    const failing = (attempt: string) => (): Promise<never> => {
+      attempts.push(attempt);
+      return Promise.reject(new NetworkError(code, 'there:1', 'no'));
+    };
+    const link = new PeerLink({
+      network: { connect: failing('dial'), listen: failing('listen') },
+      clock,
+      random: new Random(() => 0),
+      checks: createLinkChecks(clock, 1000),
+      address: () => 'there:1',
+      callBack: { canAsk: () => canAsk, ask: failing('ask') },
+      hello: () => helloTo(identity(1n), 2n),
+      refusal: () => undefined,
+      onFrame: ignore,
+      onOpen: ignore,
+      onDown: ignore,
+    });
+    for (let i = 0; i < 3; i++) await settled().then(() => clock.pass(1000));
+    link.close();
+    assert.equal(attempts.join(' '), expected);
+  });
+
+test('only a running member of this release is asked to call back', () => {
+  const hello = helloTo(identity(2n), 1n);
+  assert.deepEqual([hello, { ...hello, protocolRevision: 4 }, { ...hello, ...JOINING }].map(callsBack), [
+    true,
+    false,
+    false,
+  ]);
+});

@@ -227,6 +227,7 @@ test('garbage on the peer port ends its connection and nothing else', { timeout:
     frame({ case: 'hello', hello: { ...hello, clusterId: 1n } }),
     frame({ case: 'hello', hello: { ...hello, to: 5n } }),
     frame({ case: 'hello', hello: { ...hello, protocolVersion: 2 } }),
+    frame({ case: 'callBack', callBack: { token: 1n, isBulk: false, from: 99n } }),
     frame({ case: 'raft', raft: { from: 99n, to: member.id, term: 1, body: undefined } }),
     Buffer.concat([
       frame({ case: 'hello', hello }),
