@@ -43,6 +43,8 @@ export const MEMBER_LIMITS = {
   commitNoticeMs: 1,
   /** A read round that went to only a quorum is sent to all voters after one to two times this. */
   hurryReadsMs: 10,
+  /** Entries that delete more keys than this by ranges or leases are applied in separate turns. */
+  turnDeletedKeys: 2000,
   /** How far the backend may lag, in operations and bytes. Beyond that, applying and compaction wait for it. */
   maxUnwrittenOps: 100_000,
   maxUnwrittenBytes: 64 * 1024 * 1024,

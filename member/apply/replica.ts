@@ -172,13 +172,26 @@ export class Replica {
 
   async #applyAll(batch: readonly Entry[], generation: number): Promise<void> {
     const values = new EntryValues(this.#machine, this.#valueOptions);
+    // The keys that the entries of this turn delete, or undefined before its first entry.
+    let turnKeys: number | undefined;
     let i = 0;
     while (i < batch.length && this.#mayApply(generation)) {
+      const keys = this.#machine.deletedKeys(batch[i] as Entry);
+      if (turnKeys !== undefined && turnKeys + keys > MEMBER_LIMITS.turnDeletedKeys) {
+        // The clients of the earlier entries get their responses first, and garbage can be collected.
+        this.#report();
+        await pause(this.#options.clock, 0);
+        turnKeys = undefined;
+        continue;
+      }
       const input = this.writer.isFull ? this.writer.waitForCapacity() : values.prepare(batch, i);
       if (input instanceof Promise) {
         this.#report();
         await input;
-      } else this.#applyOne(batch[i++] as Entry, input);
+      } else {
+        this.#applyOne(batch[i++] as Entry, input);
+        turnKeys = (turnKeys ?? 0) + keys;
+      }
     }
     if (this.#stopped || generation !== this.#generation) return;
     if (i < batch.length) this.#queue = batch.slice(i).concat(this.#queue);

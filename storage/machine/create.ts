@@ -36,7 +36,7 @@ import { applyTakeover } from './commands/takeover.ts';
 import { applyTxn } from './commands/txn.ts';
 import type { ActiveAlarm, Applied, Checkpoint, EntryWrites, Machine, RangePlan } from './machine.ts';
 import { type MachineMemory, memoryOf } from './memory-size.ts';
-import { needsOf } from './needs.ts';
+import { deletedKeysOf, needsOf } from './needs.ts';
 import { checkCommand } from './permitted.ts';
 import { refusalOf, usedBytes } from './quota.ts';
 import { appliedRow, confRow, memberRow, stateHashRow } from './rows.ts';
@@ -66,7 +66,7 @@ export function createMachine(options: MachineOptions = {}): Machine {
 /** Implements Machine on a State. The methods are documented in `machine.ts`. */
 export class ReplicatedMachine implements Machine {
   readonly #state: State;
-  /** The command that `needs` decoded, cached for the following `apply` of the same entry. */
+  /** The command that `peek` decoded, cached for the following `apply` of the same entry. */
   #opened: OpenedCommand | undefined;
   #openedOf: Entry | undefined;
   #confChange: ConfChange | undefined;
@@ -114,14 +114,17 @@ export class ReplicatedMachine implements Machine {
   needs(entry: Entry, input: EntryInput): readonly Need[] {
     if (entry.type !== 'normal') return NOTHING;
     const state = this.#state;
-    const command = this.#openedOf === entry && this.#opened !== undefined ? this.#opened : openCommand(entry.data);
-    this.#opened = command;
-    this.#openedOf = entry;
+    const command = this.#peek(entry);
     if (command.type !== 'command') return NOTHING;
     state.store.beginEntry(input, command.id);
     const needs = needsOf(state, command.body);
     state.store.endEntry();
     return needs.length === 0 || errorOf(state, command) === undefined ? needs : NOTHING;
+  }
+
+  deletedKeys(entry: Entry): number {
+    const command = entry.type === 'normal' ? this.#peek(entry) : undefined;
+    return command?.type === 'command' ? deletedKeysOf(this.#state, command.body) : 0;
   }
 
   apply(entry: Entry, input = NO_INPUT): Applied {
@@ -300,6 +303,12 @@ export class ReplicatedMachine implements Machine {
 
   repackStep(maxKeys: number): boolean {
     return this.#state.store.keys.repackStep(maxKeys);
+  }
+
+  #peek(entry: Entry): OpenedCommand {
+    if (this.#openedOf !== entry || this.#opened === undefined) this.#opened = openCommand(entry.data);
+    this.#openedOf = entry;
+    return this.#opened;
   }
 
   /** Decodes an entry's command, which for a conf entry is in the change's context. Errors: see `newerFormat`. */

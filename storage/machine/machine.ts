@@ -210,6 +210,9 @@ export interface Machine {
   /** Returns the least and the greatest key that a revision has changed. It must have changes. */
   changedKeys(revision: number): readonly [string, string];
 
+  /** Estimates the keys that the next entry deletes in bulk, which decide how long it takes. */
+  deletedKeys(entry: Entry): number;
+
   /** Freezes the index for a checkpoint. No repack may be in progress. */
   checkpoint(): Checkpoint;
 

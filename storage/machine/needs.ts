@@ -1,7 +1,9 @@
 import type { CommandBody } from '../../proto/command-rules.ts';
-import type { RequestOp, TxnRequest } from '../../proto/gen/etcd.ts';
+import type { DeleteRangeRequest, RequestOp, TxnRequest } from '../../proto/gen/etcd.ts';
 import type { Need } from '../mvcc/loaded-values.ts';
 import { Needs } from '../mvcc/needs.ts';
+import { countAt } from '../mvcc/range.ts';
+import type { Store } from '../mvcc/store.ts';
 import type { State } from './state.ts';
 
 const NOTHING: readonly Need[] = [];
@@ -20,6 +22,25 @@ export function needsOf({ store, lessor }: State, body: CommandBody): readonly N
   } else if (body.case === 'takeover' && body.takeover.step?.case === 'revision')
     for (const { key } of body.takeover.step.revision.changes) needs.change(key);
   return needs.list;
+}
+
+/** Returns about how many keys a command deletes by a range or a lease. Both branches of a transaction count. */
+export function deletedKeysOf({ store, lessor }: State, body: CommandBody): number {
+  if (body.case === 'leaseRevoke') return lessor.keysOf(body.leaseRevoke.ID)?.size ?? 0;
+  if (body.case === 'deleteRange') return keysOfRange(store, body.deleteRange);
+  return body.case === 'txn' ? keysOfTxn(store, body.txn) : 0;
+}
+
+function keysOfRange(store: Store, { key, rangeEnd }: DeleteRangeRequest): number {
+  return rangeEnd === '' ? 0 : countAt(store, key, rangeEnd, undefined);
+}
+
+function keysOfTxn(store: Store, { success, failure }: TxnRequest): number {
+  const add = (keys: number, { request: op }: RequestOp): number => {
+    if (op?.case === 'requestDeleteRange') return keys + keysOfRange(store, op.requestDeleteRange);
+    return op?.case === 'requestTxn' ? keys + keysOfTxn(store, op.requestTxn) : keys;
+  };
+  return success.reduce(add, failure.reduce(add, 0));
 }
 
 function readsThePast({ success, failure }: TxnRequest): boolean {

@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import { after, type TestContext, test } from 'node:test';
 import { Registry } from 'prom-client';
 import { WebSocket } from 'ws';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { publicClient } from '../../member/clients/local-client.ts';
 import { startMember } from '../../member/member.ts';
 import type { MemberEvent } from '../../member/observer.ts';
@@ -38,6 +39,15 @@ async function limitedMember(limitBytes: number) {
     events.flatMap((event) => ('advice' in event && 'cause' in event ? [`${event.type} ${event.cause}`] : []));
   const isFull = () => member.machine.alarms(AlarmType.NOSPACE).length > 0;
   return { cluster, member, client, put, causes, isFull };
+}
+
+/** Creates keys with empty values. */
+async function putKeys(client: KvClient, prefix: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i += 100) {
+    const puts = Array.from({ length: 100 }, (_, k) => ({ ...EMPTY_PUT_REQUEST, key: `${prefix}${i + k}` }));
+    const success = puts.map((requestPut) => ({ request: { case: 'requestPut', requestPut } }) as const);
+    await client.txn({ compare: [], success, failure: [] });
+  }
 }
 
 /** Repeats a write until the store is full, and returns how many succeeded. */
@@ -80,6 +90,16 @@ test('leases and roles count', TIMEOUT, async () => {
   assert.deepEqual([await fill((i) => auth.roleAdd({ name: role(i) })), causes().at(-1)], [5, 'shortage auth']);
   for (let i = 0; i < 5; i++) await auth.roleDelete({ role: role(i) });
   assert.deepEqual(member.machine.memory(), { keys: 0, values: 0, history: 0, leases: 0, auth: 0, spare: 0 });
+});
+
+test('large deletions in one batch are applied in separate turns', TIMEOUT, async () => {
+  const { member, client } = await limitedMember(1024 * MIB);
+  for (const prefix of ['a', 'b']) await putKeys(client, prefix, 2100);
+  const revisions = ['a', 'b'].map(async (key) => {
+    const { header } = await client.deleteRange({ key, rangeEnd: `${key}~`, prevKv: false });
+    return member.machine.revision - (header?.revision ?? 0);
+  });
+  assert.deepEqual(await Promise.all(revisions), [0, 0], 'each is answered before the next is applied');
 });
 
 test('watchers that do not fit are rejected, and cancelled ones free their memory', TIMEOUT, async () => {
@@ -171,11 +191,7 @@ test('a member applies a deletion that only a larger one could accept, and cance
   ]);
   cluster.members.set('m1', large).set('m2', small);
   const client = publicClient(large);
-  for (let i = 0; i < 4000; i += 100) {
-    const puts = Array.from({ length: 100 }, (_, k) => ({ ...EMPTY_PUT_REQUEST, key: `k${i + k}` }));
-    const success = puts.map((requestPut) => ({ request: { case: 'requestPut', requestPut } }) as const);
-    await client.txn({ compare: [], success, failure: [] });
-  }
+  await putKeys(client, 'k', 4000);
   await publicClient(small).range({ ...ALL, countOnly: true });
   const [inside, outside] = [ALL, { key: 'x', rangeEnd: '' }].map(({ key, rangeEnd }) => {
     const stream = publicClient(small).watch();
