@@ -38,6 +38,16 @@ const urlOfOwn=(path)=>require('node:url').pathToFileURL(require('node:path').jo
 const urlOfPackage=(name)=>require('node:url').pathToFileURL(require.resolve(name)).href;
 `;
 
+/** The packages that are also loaded outside a program. The thread of frozen views needs the edited binding. */
+const LIBRARIES = [
+  { name: 'aws-credentials', contents: AWS_PROVIDERS, banner: '' },
+  {
+    name: 'rocksdb',
+    contents: "export * from '@harperfast/rocksdb-js';",
+    banner: `'use strict';const directory=__dirname;${URL_HELPERS}`,
+  },
+];
+
 /** The globals that a bundle takes from its caller, so that a test's fake timers do not reach it (embed/real-time.ts). */
 const TIME_GLOBALS = 'setTimeout,setInterval,setImmediate,clearTimeout,clearInterval,clearImmediate,performance,Date';
 
@@ -110,7 +120,7 @@ export async function bundle(root, current) {
   mkdirSync(directory, { recursive: true });
   const bundles = { ...current };
   await Promise.all([
-    (async () => (bundles['aws-credentials'] ??= await bundleAwsProviders(directory)))(),
+    ...LIBRARIES.map(async (library) => (bundles[library.name] ??= await bundleLibrary(directory, library))),
     ...PROGRAMS.map(async (program) => (bundles[program.name] ??= await bundleProgram(directory, program))),
   ]);
   await stop(); // Otherwise esbuild's process would run for as long as the cluster of `npm start`.
@@ -152,12 +162,16 @@ async function bundleProgram(directory, { name, entry }) {
   return { ...sortInputs(directory, Object.keys(metafile.inputs)), digest: digest.slice(0, 16) };
 }
 
-/** Writes AWS_PROVIDERS as an ordinary CommonJS module. @param {string} directory @returns {Promise<Bundled>} */
-async function bundleAwsProviders(directory) {
+/**
+ * Writes one of LIBRARIES as an ordinary CommonJS module.
+ * @param {string} directory @param {{ name: string, contents: string, banner: string }} library @returns {Promise<Bundled>}
+ */
+async function bundleLibrary(directory, { name, contents, banner }) {
   const { metafile } = await build({
-    stdin: { contents: AWS_PROVIDERS, resolveDir: directory },
+    stdin: { contents, resolveDir: directory },
+    banner: { js: banner },
     absWorkingDir: directory,
-    outfile: 'aws-credentials.cjs',
+    outfile: `${name}.cjs`,
     bundle: true,
     metafile: true,
     format: 'cjs',

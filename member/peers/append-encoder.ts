@@ -1,15 +1,20 @@
 import { allocateBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import { encodeRaftAppend, encodeRaftMessage, writeRaftEntry } from '../../proto/gen/peer.ts';
+import { encodeRaftAppend, encodeRaftMessage, encodeRaftSnapshotChunk, writeRaftEntry } from '../../proto/gen/peer.ts';
 import { encodeBulk, varintSize, type Writer } from '../../proto/writer.ts';
 import type { Entry, Message } from '../../raft/types.ts';
 import { entryToWire } from './message-codec.ts';
 
 type Append = Extract<Message, { type: 'append' }>;
+type Chunk = Extract<Message, { type: 'snapshot-chunk' }>;
 
 /** Tags in proto/peer.proto of fields that are messages: PeerFrame.raft, RaftMessage.append, RaftAppend.entries. */
 const RAFT_TAG = (2 << 3) | 2;
 const APPEND_TAG = (8 << 3) | 2;
 const ENTRY_TAG = (3 << 3) | 2;
+/** RaftMessage.snapshot_chunk, RaftSnapshotChunk.data and RaftSnapshotChunk.compressed. */
+const CHUNK_TAG = (12 << 3) | 2;
+const DATA_TAG = (3 << 3) | 2;
+const COMPRESSED_TAG = (5 << 3) | 2;
 /** Maximum encoded size of an entry, excluding its data. */
 const ENTRY_FIELDS_BYTES = 32;
 
@@ -23,17 +28,10 @@ export class AppendEncoder {
 
   /** Returns the parts of the encoded PeerFrame. */
   encode(message: Append): readonly Uint8Array[] {
-    const { from, to, term, prevIndex, prevTerm, commit, quiet } = message;
+    const { prevIndex, prevTerm, commit, quiet } = message;
     const entries = this.#encode(message.entries);
     const own = encodeRaftAppend({ prevIndex, prevTerm, commit, quiet, entries: [] });
-    const address = encodeRaftMessage({ from, to, term, body: undefined });
-    const appendBytes = own.length + entries.length;
-    const raftBytes = address.length + 1 + varintSize(appendBytes) + appendBytes;
-    const head = allocateBytes(1 + varintSize(raftBytes) + raftBytes - entries.length);
-    let at = writeTag(head, 0, RAFT_TAG, raftBytes);
-    head.set(address, at);
-    at = writeTag(head, at + address.length, APPEND_TAG, appendBytes);
-    head.set(own, at);
+    const head = headOf(message, APPEND_TAG, own, entries.length);
     return entries.length === 0 ? [head] : [head, entries];
   }
 
@@ -52,6 +50,30 @@ export class AppendEncoder {
     }
     return this.#encoded;
   }
+}
+
+/** Returns the parts of an encoded PeerFrame with a snapshot's chunk, whose bytes are not copied. */
+export function encodeChunk(message: Chunk, peer: { readonly takesCompressed: boolean }): readonly Uint8Array[] {
+  const { meta, offset, done } = message;
+  const compressed = peer.takesCompressed ? message.compressed : undefined;
+  const bytes = compressed ?? message.data;
+  const fields = encodeRaftSnapshotChunk({ meta, offset, done, data: EMPTY_BYTES, compressed: EMPTY_BYTES });
+  const own = allocateBytes(fields.length + 1 + varintSize(bytes.length));
+  own.set(fields);
+  writeTag(own, fields.length, compressed === undefined ? DATA_TAG : COMPRESSED_TAG, bytes.length);
+  return [headOf(message, CHUNK_TAG, own, bytes.length), bytes];
+}
+
+/** Returns the start of a frame whose body has the tag `tag`, begins with `own`, and continues for `restBytes`. */
+function headOf({ from, to, term }: Message, tag: number, own: Uint8Array, restBytes: number): Uint8Array {
+  const address = encodeRaftMessage({ from, to, term, body: undefined });
+  const bodyBytes = own.length + restBytes;
+  const raftBytes = address.length + 1 + varintSize(bodyBytes) + bodyBytes;
+  const head = allocateBytes(1 + varintSize(raftBytes) + raftBytes - restBytes);
+  const at = writeTag(head, 0, RAFT_TAG, raftBytes);
+  head.set(address, at);
+  head.set(own, writeTag(head, at + address.length, tag, bodyBytes));
+  return head;
 }
 
 function writeEntries(writer: Writer, entries: readonly Entry[]): void {

@@ -9,17 +9,12 @@ const CONF = 1;
 /** Entry data may retain a receive buffer of at most this many times its own size. */
 const KEPT_TIMES = 16;
 
-/** All messages except appends, which AppendEncoder encodes. */
-export type Unshared = Exclude<Message, { readonly type: 'append' }>;
-
-/** What the peer that gets a message supports. */
-interface Receiver {
-  readonly takesCompressed: boolean;
-}
+/** All messages except appends and snapshot chunks, which `append-encoder.ts` encodes. */
+export type Unshared = Exclude<Message, { readonly type: 'append' | 'snapshot-chunk' }>;
 
 /** Converts a Raft message to its wire form. */
-export function toWire(message: Unshared, peer: Receiver = { takesCompressed: false }): RaftMessage {
-  return { from: message.from, to: message.to, term: message.term, body: bodyOf(message, peer) };
+export function toWire(message: Unshared): RaftMessage {
+  return { from: message.from, to: message.to, term: message.term, body: bodyOf(message) };
 }
 
 /**
@@ -115,7 +110,7 @@ export function fromWire(wire: RaftMessage): Message | undefined {
   }
 }
 
-function bodyOf(message: Unshared, { takesCompressed }: Receiver): RaftMessage['body'] {
+function bodyOf(message: Unshared): RaftMessage['body'] {
   switch (message.type) {
     case 'pre-vote':
       return { case: 'preVote', preVote: message };
@@ -131,11 +126,6 @@ function bodyOf(message: Unshared, { takesCompressed }: Receiver): RaftMessage['
       return { case: 'heartbeat', heartbeat: message };
     case 'heartbeat-response':
       return { case: 'heartbeatResponse', heartbeatResponse: message };
-    case 'snapshot-chunk': {
-      const compressed = (takesCompressed ? message.compressed : undefined) ?? EMPTY_BYTES;
-      const data = compressed.length > 0 ? EMPTY_BYTES : message.data;
-      return { case: 'snapshotChunk', snapshotChunk: { ...message, data, compressed } };
-    }
     case 'snapshot-chunk-response':
       return { case: 'snapshotChunkResponse', snapshotChunkResponse: message };
     case 'propose': {

@@ -8,7 +8,7 @@ import { encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen
 import type { Message } from '../../raft/types.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { serveConnection } from './acceptor.ts';
-import { AppendEncoder } from './append-encoder.ts';
+import { AppendEncoder, encodeChunk } from './append-encoder.ts';
 import { CallBacks } from './call-backs.ts';
 import { NotSentError, PeerCalls, type PeerQuestion, type PeerResult } from './calls.ts';
 import { callsBack, helloTo, hex, isJoining, isSameCluster, type PeerIdentity, refusalOf } from './hello.ts';
@@ -229,7 +229,8 @@ export class Peers {
 
   #encode(message: Message, link: PeerLink): readonly Uint8Array[] {
     if (message.type === 'append') return this.#appends.encode(message);
-    return [encodePeerFrame({ frame: { case: 'raft', raft: toWire(message, link) } })];
+    if (message.type === 'snapshot-chunk') return encodeChunk(message, link);
+    return [encodePeerFrame({ frame: { case: 'raft', raft: toWire(message) } })];
   }
 
   /**

@@ -49,7 +49,8 @@ export class FrozenThread {
       execArgv: [],
       resourceLimits: { maxYoungGenerationSizeMb: BACKEND_LIMITS.threadYoungMiB },
     });
-    this.#worker.on('message', (result: ThreadResult) => this.#onResult(result));
+    // Node delivers up to a thousand messages without a turn of the event loop, if each causes a request for the next.
+    this.#worker.on('message', (result: ThreadResult) => setImmediate(() => this.#onResult(result)));
     this.#worker.on('error', (error) => (this.#loss ??= messageOf(error)));
     this.#worker.on('exit', () => this.#onExit());
   }
@@ -78,7 +79,7 @@ export class FrozenThread {
   #onResult(result: ThreadResult): void {
     const waiting = this.#waiting.get(result.id);
     this.#waiting.delete(result.id);
-    if (this.#waiting.size === 0) this.#worker.unref();
+    if (waiting !== undefined && this.#waiting.size === 0) this.#worker.unref();
     if ('failure' in result) waiting?.reject(new DiskError(result.failure.code, waiting.path, result.failure.detail));
     else waiting?.resolve(result.value);
   }

@@ -1,3 +1,4 @@
+import { createRequire } from 'node:module';
 import type { RocksDatabase, Store, Transaction } from '@harperfast/rocksdb-js';
 import { DiskError } from '../../io/interfaces.ts';
 import { planDescriptors } from '../../io/node/descriptors.ts';
@@ -151,7 +152,10 @@ function assertOrder(open: Pick<OpenDatabase, 'revisions' | 'transaction'>, path
  */
 async function loadBinding({ maxCacheBytes = Number.POSITIVE_INFINITY }: RocksOptions): Promise<Binding> {
   try {
-    const loaded = await import('@harperfast/rocksdb-js');
+    // Outside a bundle, the package does not find the copy of its binary that Node 20 may need (tools/bundle.mjs).
+    const loaded = await import('@harperfast/rocksdb-js').catch(
+      (): Binding => createRequire(import.meta.url)('../../bundle/rocksdb.cjs'),
+    );
     loaded.RocksDatabase.config({
       blockCacheSize: Math.min(BACKEND_LIMITS.blockCacheBytes, maxCacheBytes),
       commitThreads: 1, // there is only one writer

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -10,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { BUILD_TIMEOUT_MS } from '../kit/build-cache.ts';
 import { WAIT } from '../kit/masters.ts';
+import { start } from '../kit/process.ts';
 import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { buildTarball } from './packages.ts';
@@ -113,6 +115,23 @@ test('a member that npx started ends with npx', async (t) => {
   await untilHealthy(client);
   npx.kill('SIGKILL'); // its shell keeps running
   await eventually('the member exits', async () => !(await isHealthy(client)), WAIT);
+});
+
+// This is the last test, because it changes the installation.
+test('a large store is read on another thread, also without the package of the native binary', async (t) => {
+  const scope = join(scratch, 'app', 'node_modules', '@harperfast');
+  for (const name of readdirSync(scope))
+    if (name.startsWith('rocksdb-js-')) await rm(join(scope, name), { recursive: true });
+  const client = await freeUrl();
+  const member = start(process.execPath, [program, 'member', ...(await memberFlags('large', client))]);
+  t.after(() => member.stop('SIGKILL'));
+  await untilHealthy(client);
+  for (let i = 0; i < 20; i++)
+    await call(client, 'put', { key: base64(`${i}`), value: randomBytes(1e6).toString('base64') });
+  assert.ok((await fetch(`${client}/v3/maintenance/hashkv`, { method: 'POST', body: '{}' })).ok);
+  assert.deepEqual(readdirSync(join(scratch, 'large', 'backend', '1', 'frozen')), []);
+  assert.equal(await member.stop(), 0);
+  assert.doesNotMatch(member.errors(), /serving thread/);
 });
 
 /** Writes, sends SIGKILL during the writes, restarts, and reads. */

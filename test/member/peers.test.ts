@@ -6,7 +6,7 @@ import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { Prng } from '../../base/prng.ts';
 import { compressQuickly } from '../../io/compressible.ts';
-import { AppendEncoder } from '../../member/peers/append-encoder.ts';
+import { AppendEncoder, encodeChunk } from '../../member/peers/append-encoder.ts';
 import { FrameError, FrameReader, framed } from '../../member/peers/frames.ts';
 import { fromWire, keptData, toWire } from '../../member/peers/message-codec.ts';
 import { nextAddress } from '../../member/peers/peers.ts';
@@ -119,7 +119,9 @@ test('every consensus message round-trips', () => {
     const encoded =
       message.type === 'append'
         ? Buffer.concat(new AppendEncoder().encode(message))
-        : encodePeerFrame({ frame: { case: 'raft', raft: toWire(message) } });
+        : message.type === 'snapshot-chunk'
+          ? Buffer.concat(encodeChunk(message, { takesCompressed: true }))
+          : encodePeerFrame({ frame: { case: 'raft', raft: toWire(message) } });
     const { frame } = decodePeerFrame(encoded);
     assert.ok(frame?.case === 'raft');
     assert.deepEqual(plain(fromWire(frame.raft)), plain(message));
@@ -133,9 +135,10 @@ test('a snapshot chunk is compressed only if it shrinks, and only for a peer tha
   const data = Buffer.alloc(512 * 1024, 'apiVersion: v1');
   const chunk = { ...address, type: 'snapshot-chunk', meta, offset: 0, data, done: false } as const;
   const sent = (compressed: Uint8Array | undefined, takesCompressed: boolean) => {
-    const raft = toWire({ ...chunk, ...(compressed && { compressed }) }, { takesCompressed });
-    assert.deepEqual(plain(fromWire(raft)), plain(chunk));
-    return encodePeerFrame({ frame: { case: 'raft', raft } }).length;
+    const encoded = Buffer.concat(encodeChunk({ ...chunk, ...(compressed && { compressed }) }, { takesCompressed }));
+    const { frame } = decodePeerFrame(encoded);
+    assert.deepEqual(plain(frame?.case === 'raft' && fromWire(frame.raft)), plain(chunk));
+    return encoded.length;
   };
   assert.ok(sent(compressChunk(data), true) < data.length / 10);
   assert.equal(sent(compressChunk(data), false), sent(undefined, true));

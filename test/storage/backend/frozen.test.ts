@@ -8,6 +8,7 @@ import type { DiskError } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import type { Backend, BackendOp, FrozenView } from '../../../storage/backend/backend.ts';
 import { freeze, streamOf } from '../../../storage/backend/frozen.ts';
+import { BACKEND_LIMITS } from '../../../storage/backend/limits.ts';
 import { packedStore } from '../../../storage/backend/packed.ts';
 import { rocksStore } from '../../../storage/backend/rocks.ts';
 import type { RocksOptions } from '../../../storage/backend/rocks-database.ts';
@@ -66,6 +67,17 @@ test('a view that is frozen during writes has one state, and is read on a nicer 
   }
   assert.equal(await isUnread(backend), true);
   assert.deepEqual(await checkpoints(), []);
+});
+
+test('the event loop turns while a consumer is slower than the thread', async (t) => {
+  const view = await freeze((await filled(t)).backend);
+  let [sinceTurn, most] = [0, 0];
+  for await (const _ of streamOf(view, COUNTER, 1)) {
+    if (sinceTurn++ === 0) setImmediate(() => (sinceTurn = 0));
+    most = Math.max(most, sinceTurn);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+  }
+  assert.ok(most <= 2 * BACKEND_LIMITS.itemsAhead, `${most} items in one turn`);
 });
 
 test('a small database, and one without a checkpoint, are read on the calling thread', async (t) => {
