@@ -15,7 +15,8 @@ import { openAll } from '../load.ts';
 
 export const VALUE_BYTES = 10_000;
 const CLIENTS = 32;
-const UNAVAILABLE = 14;
+/** The codes of a put that timed out: Unavailable, and Unknown from etcd. */
+const LATE = [14, 2];
 const ATTEMPTS = 10;
 const NOISE_BYTES = 64 * 1024 ** 2;
 /** A prime that is larger than any number of keys, so its multiples visit every key once. */
@@ -55,7 +56,7 @@ export class Data {
       try {
         return await this.put(connection, n);
       } catch (error) {
-        if (!(error instanceof CallError && error.status === UNAVAILABLE) || attempt === ATTEMPTS) throw error;
+        if (!(error instanceof CallError && LATE.includes(error.status)) || attempt === ATTEMPTS) throw error;
       }
     }
   }
