@@ -28,6 +28,7 @@ import { FITNESS_LIMITS, MEMBER_LIMITS, MEMORY_LIMITS, REPAIR_LIMITS } from './l
 import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
 import { FollowerLog } from './log/follower-log.ts';
+import { reserveForSnapshot } from './log/incoming-space.ts';
 import { LogCompactor } from './log/log-compactor.ts';
 import { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import { SnapshotSender } from './log/snapshot-sender.ts';
@@ -426,6 +427,12 @@ export function makeSnapshotReceiver(context: MemberContext): SnapshotReceiver {
       config.valueCacheBytes ?? Number.POSITIVE_INFINITY,
     ),
     sendingMs: REPAIR_LIMITS.sendingElectionTimeouts * member.times.electionMs,
+    reserve: (receivedBytes) =>
+      reserveForSnapshot(member, receivedBytes, (reason) => {
+        context.checkpointer.rowMissing(reason);
+        context.checkpointer.damaged();
+        events.fence(reason);
+      }),
     onProgress: (index, doneBytes) => events.report({ type: 'snapshotReceiving', index, doneBytes }),
     onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
   });

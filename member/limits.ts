@@ -83,6 +83,8 @@ export const MEMBER_LIMITS = {
   followerLogBytes: 256 * 1024 * 1024,
   /** The values that a follower caches while it receives a snapshot, beside those of its present state. */
   incomingCacheBytes: 64 * 1024 * 1024,
+  /** The free disk space is checked whenever this much more of a snapshot has arrived. */
+  snapshotSpaceCheckBytes: 4 * 1024 * 1024,
   /** A snapshot that no follower has read for this long is closed. */
   snapshotIdleMs: 10_000,
   /**

@@ -34,7 +34,7 @@ export type MemberEvent =
       readonly from: bigint;
       readonly index: number;
     }
-  /** A received snapshot was damaged. It was rejected and is requested again. */
+  /** A received snapshot was damaged, or did not fit on the disk. It was rejected and is requested again. */
   | { readonly type: 'snapshotRefused'; readonly reason: string }
   | { readonly type: 'leaderChanged'; readonly leader: bigint; readonly term: number; readonly isSelf: boolean }
   | { readonly type: 'snapshotInstalled'; readonly index: number; readonly durationMs: number }

@@ -11,6 +11,7 @@ import { freeBytesAt } from '../member-io.ts';
 import type { MemberEvent } from '../observer.ts';
 import { hex } from '../peers/hello.ts';
 import { resultOf } from '../peers/peers.ts';
+import { discardableBytes } from './incoming-space.ts';
 import { downloadSnapshot } from './snapshot-download.ts';
 import type { SnapshotReceiver } from './snapshot-receiver.ts';
 
@@ -27,7 +28,7 @@ const MIB = 2 ** 20;
 /**
  * Replaces the state of a fenced member with a healthy peer's. The member keeps its log, and so its votes and
  * acknowledged entries. It applies nothing during a download, so that the log continues the new state. The old state
- * stays until the new one is complete and verified.
+ * stays until the new one is complete and verified, if the disk can hold both.
  */
 export class Repair {
   readonly #parts: Parts;
@@ -75,7 +76,7 @@ export class Repair {
     const { clock } = member.io;
     const startMs = clock.nowMs();
     try {
-      await this.#assertSpace(await this.#stateBytes());
+      await this.#assertSpace((await this.#stateBytes()) - (await discardableBytes(member)));
       await this.#copyFromAny();
     } catch (error) {
       if (!member.isRunning || this.#isNeedless) return;
@@ -105,7 +106,7 @@ export class Repair {
     const missingBytes = bytes + 2 * limits.minFreeDiskBytes - (await freeBytesAt(io, config.dataDir));
     if (missingBytes <= 0) return;
     const advice = `free ${Math.ceil(missingBytes / MIB)} MiB on it, or replace this member`;
-    throw new StoreError('NO_SPACE', `the disk has no space for a second copy of the data: ${advice}`);
+    throw new StoreError('NO_SPACE', `the disk has no space for a copy of the data: ${advice}`);
   }
 
   /** Tries each other member, and the leader last. Errors: UNKNOWN with the reason for each. */

@@ -8,6 +8,7 @@ import { type ReceivedSnapshot, SnapshotSink } from '../../storage/snapshots/sin
 import { SnapshotError } from '../../storage/snapshots/snapshot-error.ts';
 import type { Replica } from '../apply/replica.ts';
 import type { CheckedSnapshot } from '../driver.ts';
+import { MEMBER_LIMITS } from '../limits.ts';
 import { progressMeter } from '../progress.ts';
 import { IncomingState } from './incoming-state.ts';
 
@@ -20,6 +21,8 @@ export interface SnapshotReceiverOptions {
   readonly cacheBytes: number;
   /** The leader counts as sending for this long after a chunk. */
   readonly sendingMs: number;
+  /** Called before more of a large snapshot is stored. Errors: SnapshotError. */
+  readonly reserve: (receivedBytes: number) => Promise<void>;
   readonly onProgress: (index: number, doneBytes: number) => void;
   /** Called when a received snapshot is rejected. */
   readonly onRefused: (error: SnapshotError) => void;
@@ -140,6 +143,13 @@ export class SnapshotReceiver {
   /** Errors: SnapshotError, DiskError. */
   async #store(chunk: SnapshotChunk): Promise<void> {
     if (chunk.offset === 0) await this.#forget();
+    const end = chunk.offset + chunk.data.length;
+    const stepOf = (offset: number): number => Math.floor(offset / MEMBER_LIMITS.snapshotSpaceCheckBytes);
+    if (chunk.offset === this.#sink.nextOffset && stepOf(end) > stepOf(chunk.offset))
+      await this.#options.reserve(end).catch(async (error: unknown) => {
+        await this.#forget();
+        throw error;
+      });
     await this.#sink.write(chunk);
     this.#onBytes(chunk.data.length);
     if (chunk.done) this.#received = await this.#sink.finish();

@@ -93,6 +93,8 @@ export interface Backend {
    * meanwhile. Calls must not overlap. `close()` waits for it.
    */
   reclaim(range: BackendRange): Promise<void>;
+  /** Deletes all revisions, and frees their space without needing any. A crash may undo a part of it. */
+  clearRevisions(): Promise<void>;
   /** Returns the extents of the revisions, in order. */
   extents(): readonly Extent[];
   /** Like `sync`, and keeps the next few writes from joining extents that they do not touch. */

@@ -117,6 +117,10 @@ class CheckedBackend implements Backend {
     return this.#reportDamage(() => this.#inner.reclaim(range));
   }
 
+  clearRevisions(): Promise<void> {
+    return this.#inner.clearRevisions();
+  }
+
   extents(): readonly Extent[] {
     return this.#inner.extents();
   }

@@ -237,14 +237,22 @@ class MemoryBackend implements Backend {
     await this.#pause();
   }
 
+  async clearRevisions(): Promise<void> {
+    await this.write(this.#revisionKeys().map((key) => ({ op: 'delete', space: 'revision', key })));
+  }
+
   /** Divides the rows into small extents, so that the simulator has several. */
   extents(): readonly Extent[] {
+    const ends = this.#revisionKeys().filter((_, i, { length }) => (i + 1) % EXTENT_ROWS === 0 || i === length - 1);
+    return ends.map((last) => ({ last, hasGarbage: false }));
+  }
+
+  #revisionKeys(): readonly Uint8Array[] {
     const [from = '', to = ''] = this.#state.keys.range('revision', {}).map(byteString);
     const keys: Uint8Array[] = [];
     for (const cursor = this.#state.rows.cursor(from); cursor.valid && cursor.key < to; cursor.next())
       keys.push(cursor.value.key);
-    const ends = keys.filter((_, i) => (i + 1) % EXTENT_ROWS === 0 || i === keys.length - 1);
-    return ends.map((last) => ({ last, hasGarbage: false }));
+    return keys;
   }
 
   async size(): Promise<BackendSize> {

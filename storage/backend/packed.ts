@@ -214,6 +214,11 @@ export class PackedBackend implements Backend {
     return this.#inner.reclaim(range);
   }
 
+  clearRevisions(): Promise<void> {
+    this.packKeys.load(new Uint8Array(0));
+    return this.#inner.clearRevisions();
+  }
+
   extents(): readonly Extent[] {
     return this.#inner.extents();
   }

@@ -144,6 +144,10 @@ class RocksBackend implements Backend {
     await this.#call(() => this.#open.revisions.compact({ start, end, bottommost: isForced() }));
   }
 
+  clearRevisions(): Promise<void> {
+    return this.#call(() => this.#open.revisions.clear());
+  }
+
   extents(): readonly Extent[] {
     return extentsIn(this.#tables()).map((extent) => ({ ...extent, last: extent.last.subarray(1) }));
   }

@@ -123,6 +123,7 @@ class Restore implements MachineRestore {
   /** Restores a `meta` row. Unknown names belong to other modules and are ignored. */
   #meta(key: Uint8Array, value: Uint8Array): boolean {
     const state = this.#state;
+    if (isNamed(key, META.discarded)) throw new StoreError('CORRUPT', 'its data was discarded for a snapshot');
     const removed = removedIdOf(key);
     if (removed !== undefined) state.membership.remove(removed);
     else if (isNamed(key, META.compact)) {

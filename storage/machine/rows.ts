@@ -30,6 +30,8 @@ export const META = {
   stateHash: utf8Bytes('stateHash'),
   /** A TakeoverRow, if a takeover founded the store. */
   takeover: utf8Bytes('takeover'),
+  /** Empty. It marks a backend whose revisions were deleted to make space for a snapshot, and which must not be loaded. */
+  discarded: utf8Bytes('discarded'),
 } as const;
 
 /** The key prefix of the `meta` rows for removed members. The member id follows it. */

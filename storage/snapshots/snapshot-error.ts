@@ -5,6 +5,8 @@ export type SnapshotErrorCode =
   | 'FORMAT'
   /** It belongs to another cluster. */
   | 'WRONG_CLUSTER'
+  /** The receiver's disk cannot hold it. */
+  | 'NO_SPACE'
   /** The chunk does not continue the received data. Start again at offset 0. */
   | 'OUT_OF_ORDER';
 

@@ -7,7 +7,7 @@ import { layOutMembers, type MemberLayout, memberFlags } from '../kit/etcd.ts';
 import { type Running, start } from '../kit/process.ts';
 import { SmallDisk } from '../kit/small-disk.ts';
 import { variants } from '../kit/variants.ts';
-import { eventually, poll } from '../kit/wait.ts';
+import { eventually, poll, until } from '../kit/wait.ts';
 
 const MIB = 2 ** 20;
 /** Too small for a second copy of the data beside the log. */
@@ -107,24 +107,27 @@ async function churn(site: Site, prng: Prng): Promise<void> {
   await site.compact(prng.chance(0.3));
 }
 
-/** What happens to one member while the others go on. */
-const FAULTS: Record<string, (site: Site, prng: Prng, member: number) => Promise<void>> = {
-  'a kill during a sweep': async (site, prng, member) => {
-    await churn(site, prng);
-    for (let i = prng.between(0, 10); i > 0; i--) await site.put(prng.between(0, KEYS - 1));
-    await site.kill(member);
-    site.start(member);
-  },
-  'a transfer beside a sweep': async (site, prng, member) => {
-    await site.kill(member);
-    // The leader keeps no more log for it than the size of the store.
-    await site.delete(0, KEYS / 2);
-    await site.compact(true);
-    for (let round = 0; round < 5; round++) await churn(site, prng);
-    site.start(member);
-    await churn(site, prng);
-  },
-};
+async function killDuringSweep(site: Site, prng: Prng, member: number): Promise<void> {
+  await churn(site, prng);
+  for (let i = prng.between(0, 10); i > 0; i--) await site.put(prng.between(0, KEYS - 1));
+  await site.kill(member);
+  site.start(member);
+}
+
+/** Makes a member need a snapshot, which does not fit beside its data. */
+async function transfer(site: Site, prng: Prng, member: number): Promise<void> {
+  for (let n = 0; n < KEYS; n++) if (!site.model.has(keyOf(n))) await site.put(n);
+  await site.kill(member);
+  // The leader keeps no more log for it than the size of the store.
+  await site.delete(0, KEYS);
+  await site.compact(true);
+  for (let n = 0; n < KEYS; n++) await site.put(n);
+  site.start(member);
+  await until(() => site.logOf(member).includes('discarded its data'), { about: () => site.logOf(member) });
+  await site.kill(member);
+  site.start(member);
+  await churn(site, prng);
+}
 
 for (const seed of variants([Number(process.env['KEELSON_SEED'] ?? 1), 2, 3, 4]))
   test(`seed ${seed}: on small disks, writes, compactions, transfers and kills lose nothing and stop no member`, async (t) => {
@@ -140,12 +143,10 @@ for (const seed of variants([Number(process.env['KEELSON_SEED'] ?? 1), 2, 3, 4])
       await folder.remove();
     });
     for (let i = 0; i < KEYS; i++) await site.put((i * 7) % KEYS);
-    const [kill = '', transfer = ''] = Object.keys(FAULTS);
-    for (const name of [kill, kill, transfer, kill]) {
+    for (const fault of [killDuringSweep, killDuringSweep, transfer, killDuringSweep]) {
       const member = prng.between(0, 2);
-      await FAULTS[name]?.(site, prng, member);
+      await fault(site, prng, member);
       await site.call('kv/range', { key: keyOf(0), count_only: true }, member);
-      if (name === transfer) assert.match(site.logOf(member), /snapshotInstalled/);
     }
     await site.compact(false);
     for (const [member, disk] of disks.entries()) {

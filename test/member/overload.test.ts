@@ -168,6 +168,7 @@ class HeldBackends implements BackendStore {
       sync: () => inner.sync(),
       size: () => inner.size(),
       reclaim: (range) => inner.reclaim(range),
+      clearRevisions: () => inner.clearRevisions(),
       seal: () => inner.seal(),
       extents: () => inner.extents(),
       unread: () => inner.unread(),

@@ -107,7 +107,7 @@ test(
     assert.deepEqual((await cluster.client(other).status()).errors, [], 'nothing is wrong with this one');
     await putAll(cluster, 5, other);
 
-    assert.match(await delayOf(cluster, wrong), /no space for a second copy of the data: free 2\d MiB/);
+    assert.match(await delayOf(cluster, wrong), /no space for a copy of the data: free 2\d MiB/);
     await repair();
     await until(() => cluster.names.every((name) => accused(cluster, name).length === 0));
     await putAll(cluster, 5, wrong);
@@ -208,7 +208,10 @@ test('a member whose RocksDB accepts no more writes repairs itself, and serves w
   await damageDatabase(cluster.config(name).dataDir, 0);
   // The compaction of two overlapping files finds the damage, and puts RocksDB into its error state.
   const keys = [1, 10_000].map((revision) => encodeRevisionKey(revision, 0, false));
-  await raw[0]?.write(keys.map((key) => ({ op: 'delete', space: 'revision', key })), { sync: true });
+  await raw[0]?.write(
+    keys.map((key) => ({ op: 'delete', space: 'revision', key })),
+    { sync: true },
+  );
   await assert.rejects(writer.backend.reclaim({}), { code: 'CORRUPT' });
   await assert.rejects(writer.sync(), { code: 'CORRUPT' });
   await cluster.client(other).put({ ...EMPTY_PUT_REQUEST, key: 'more' });

@@ -65,6 +65,7 @@ async function memberWith(puts: number) {
     replica,
     cacheBytes: 200,
     sendingMs: 0,
+    reserve: async () => undefined,
     onProgress: () => undefined,
     onRefused: ({ message }) => refused.push(message),
   });

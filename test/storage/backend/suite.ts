@@ -179,6 +179,13 @@ export function backendSuite(subject: Subject): void {
       assert.equal(text(await backend.get('lease', key('0001'))), 'kept');
     });
 
+    check('clears the revisions, and nothing else', async (backend) => {
+      await backend.write([put('revision', 'a', 'gone'), put('meta', 'a', 'kept')], { sync: true });
+      await backend.clearRevisions();
+      assert.equal(await backend.get('revision', key('a')), undefined);
+      assert.equal(text(await backend.get('meta', key('a'))), 'kept');
+    });
+
     check('closes after it has given back what it was asked for', async (backend) => {
       await backend.write([put('revision', 'a', randomBytes(1_000_000))]);
       const reclaimed = backend.reclaim({});
@@ -187,7 +194,7 @@ export function backendSuite(subject: Subject): void {
     });
 
     check('knows its size', async (backend) => {
-      await backend.write([put('revision', 'a', 'x'.repeat(100_000))], { sync: true });
+      await backend.write([put('revision', 'a', randomBytes(100_000))], { sync: true });
       const { totalBytes, liveBytes } = await backend.size();
       assert.ok(totalBytes >= 100_000 && liveBytes >= 100_000 && totalBytes < 10_000_000);
     });
