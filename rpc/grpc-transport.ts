@@ -49,5 +49,7 @@ const REPEATED: ReadonlySet<string> = new Set([
 
 /** Returns a call's status in the form after which etcd's clients try again, if that can help. */
 export function retriableStatus(path: string, status: GrpcStatus): GrpcStatus {
-  return status.text === STATUS_TABLE.TOO_MANY_REQUESTS.text && REPEATED.has(path) ? BUSY : status;
+  if (status.text === STATUS_TABLE.TOO_MANY_REQUESTS.text && REPEATED.has(path)) return BUSY;
+  // After the reconnect, only the watcher of the large response is cancelled, if that still does not fit.
+  return status.text === STATUS_TABLE.RESPONSE_TOO_LARGE.text && path === WatchService.Watch.path ? BUSY : status;
 }

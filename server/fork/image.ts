@@ -11,7 +11,10 @@ import { UnreadableValue } from '../../apiserver/store/unreadable.ts';
 import { builtInResources, unreadableText } from '../../apiserver/store-check/stored-resources.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
-import { UsageError } from '../../config/usage-error.ts';
+import { sizeText } from '../../base/size-text.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { planMemory } from '../../io/memory-plan.ts';
+import { memoryLimitBytes } from '../../io/node/memory.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
 import { IGNORE_MISSING } from '../../workloads/nodes/simulation.ts';
 import { impliedBy } from './derive.ts';
@@ -66,6 +69,7 @@ export class ImageBuilder {
   readonly #incomplete = new Set<string | undefined>();
   /** The objects that others imply, by their keys. */
   readonly #implied = new Map<string, { readonly definition: ResourceDefinition; readonly object: KubeObject }>();
+  readonly #memory = planMemory(memoryLimitBytes());
   #sizeBytes = 0;
 
   constructor({ keepsSecrets }: { readonly keepsSecrets: boolean }) {
@@ -91,6 +95,12 @@ export class ImageBuilder {
     }
     if (this.#sizeBytes > FORK_LIMITS.imageBytes)
       throw new UsageError(`the source has more than ${FORK_LIMITS.imageBytes} bytes of objects`);
+    const { limitBytes, stateBytes } = this.#memory;
+    if (this.#sizeBytes > stateBytes)
+      throw new ExitError(
+        EXIT.failure,
+        `a fork keeps its objects in memory, and they need more than the ${sizeText(stateBytes)} that the memory limit of ${sizeText(limitBytes)} leaves for them. Raise the limit`,
+      );
   }
 
   /** Records that one object is left out. */
