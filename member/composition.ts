@@ -22,7 +22,7 @@ import { Proposals } from './clients/proposals.ts';
 import { WatchService } from './clients/watch-service.ts';
 import { DEFAULT_AUTH, peerAddressOf } from './config.ts';
 import type { MemberContext } from './context.ts';
-import { Driver } from './driver.ts';
+import { Driver, type DriverOptions } from './driver.ts';
 import { failureOf } from './failure.ts';
 import { FITNESS_LIMITS, MEMBER_LIMITS, MEMORY_LIMITS, REPAIR_LIMITS } from './limits.ts';
 import type { LocalMember } from './local-member.ts';
@@ -311,17 +311,31 @@ export function makeDriver(context: MemberContext): Driver {
     onTick: () => events.onTick(),
     keepChunks: (chunks) => context.snapshots.keep(chunks),
     install: (meta) => install(context, meta),
-    readChunk: async (wanted) => {
-      if (member.fenced !== undefined) return undefined; // it leads until its next tick
-      return context.snapshotSender.read(wanted).catch((error: unknown) => {
-        events.report({ type: 'snapshotFailed', reason: messageOf(error) });
-        return undefined; // Raft retries the read later
-      });
-    },
+    readChunk: chunkReader(context),
     readEntries: (wanted) => context.followerLog.read(wanted),
     isBacklogged: () => isBacklogged(context),
     onFailure: (error) => events.fail(failureOf(error)),
   });
+}
+
+/** Returns the function that reads snapshot chunks for Raft, which begins the transfer again if it gets none. */
+function chunkReader(context: MemberContext): DriverOptions['readChunk'] {
+  const { member, events } = context;
+  let closedIndex: Index | undefined;
+  return async (wanted) => {
+    if (member.fenced !== undefined) return undefined; // it leads until its next tick
+    const index = wanted.meta?.index;
+    try {
+      const chunk = await context.snapshotSender.read(wanted);
+      if (chunk !== undefined || index === closedIndex) return chunk;
+      const reason = `its snapshot was closed after ${MEMBER_LIMITS.snapshotIdleMs / 1000} s without a response, or for a newer one`;
+      events.report({ type: 'catchUpAbandoned', peer: wanted.to, reason });
+    } catch (error) {
+      events.report({ type: 'snapshotFailed', reason: messageOf(error) });
+    }
+    closedIndex = index;
+    return undefined;
+  };
 }
 
 function isBacklogged({ member, raft, replica }: MemberContext): boolean {

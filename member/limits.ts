@@ -246,8 +246,8 @@ export const FOLLOWER_LOG_LIMITS = {
   /** A transfer is abandoned after this time without a response. Nothing is kept after `longestSilenceMs`. */
   transferSilenceMs: 30_000,
   longestSilenceMs: 600_000,
-  /** No more is read while the follower has this much to apply. It is asked again after the pause. */
-  unappliedBytes: 32 * 1024 * 1024,
+  /** No more is read while the follower may have this much to apply, including what is in flight. */
+  unappliedBytes: 48 * 1024 * 1024,
   unappliedPauseMs: 20,
 } as const;
 

@@ -39,7 +39,7 @@ export type MemberEvent =
   | { readonly type: 'leaderChanged'; readonly leader: bigint; readonly term: number; readonly isSelf: boolean }
   | { readonly type: 'snapshotInstalled'; readonly index: number; readonly durationMs: number }
   | { readonly type: 'snapshotFailed'; readonly reason: string }
-  /** The leader has deleted the log that a follower needs, which therefore gets a new snapshot. */
+  /** The leader no longer has the log or the snapshot that a follower needs, which therefore gets a new snapshot. */
   | { readonly type: 'catchUpAbandoned'; readonly peer: bigint; readonly reason: string }
   /** A long snapshot has been received up to here. */
   | { readonly type: 'snapshotReceiving'; readonly index: number; readonly doneBytes: number }

@@ -34,6 +34,8 @@ export class FollowerLog {
   readonly #options: FollowerLogOptions;
   /** The index that each follower has last reported as applied. */
   readonly #applied = new Map<MemberId, number>();
+  /** The followers that have yet to answer for it. */
+  readonly #asked = new Set<MemberId>();
   #releasedTo = 0;
   #checking: Promise<void> | undefined;
   #deleting: Promise<void> = Promise.resolve();
@@ -77,9 +79,16 @@ export class FollowerLog {
   async #hasCapacity(member: MemberId, from: Index): Promise<boolean> {
     const { wal, clock, appliedBy } = this.#options;
     const { unappliedBytes, unappliedPauseMs } = FOLLOWER_LOG_LIMITS;
-    const fits = (): boolean => wal.bytesBetween(this.#applied.get(member) ?? 0, from - 1) <= unappliedBytes;
-    if (!fits()) this.#applied.set(member, await appliedBy(member).catch(() => 0));
-    if (fits()) return true;
+    const waitingBytes = wal.bytesBetween(this.#applied.get(member) ?? 0, from - 1);
+    // The question queues behind the entries in flight, so it is asked early enough to keep the link busy.
+    if (waitingBytes > unappliedBytes / 4 && !this.#asked.has(member)) {
+      this.#asked.add(member);
+      void appliedBy(member)
+        .then((index) => void this.#applied.set(member, index))
+        .catch(() => undefined) // asked again with the next read
+        .finally(() => this.#asked.delete(member));
+    }
+    if (waitingBytes <= unappliedBytes) return true;
     await pause(clock, unappliedPauseMs);
     return false;
   }

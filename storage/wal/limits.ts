@@ -14,7 +14,7 @@ export const WAL_LIMITS = {
   maxQueuedBytes: 512 * 1024 * 1024,
   maxQueuedAppends: 65_536,
   /** The frames that one `read` returns take at most this size, unless it is a single one. */
-  spanBytes: 1024 * 1024,
+  spanBytes: 4 * 1024 * 1024,
   /** A start with more segments skips those that the snapshot marker covers. They were kept for a follower. */
   maxReplayedSegments: 8,
 } as const;

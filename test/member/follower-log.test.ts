@@ -87,9 +87,9 @@ test('nothing is read for a follower that has too much to apply', async () => {
   const { log } = followerLog({ behindMib: 0 }, applied);
   const read = async (from: number): Promise<number | undefined> =>
     (await log.read({ to: PEER, from: from as Index }))?.length;
-  assert.deepEqual([await read(133), await read(134)], [1, 0]);
+  assert.deepEqual([await read(149), await read(149), await read(150)], [0, 1, 0]);
   applied.index++;
-  assert.equal(await read(134), 1);
+  await until(async () => (await read(150)) === 1);
 });
 
 test("a follower catches up from the leader's disk, without a snapshot", { timeout: 60_000 }, async () => {
