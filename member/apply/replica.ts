@@ -50,7 +50,6 @@ export class Replica {
   readonly writer: BackendWriter;
   readonly #options: ReplicaOptions;
   readonly #valueOptions: EntryValuesOptions;
-  #machine: Machine;
   #queue: Entry[] = [];
   #busy = false;
   #stopped = false;
@@ -64,7 +63,6 @@ export class Replica {
   #follower: ReplicaFollower | undefined;
 
   constructor(machine: Machine, backend: Backend, options: ReplicaOptions) {
-    this.#machine = machine;
     this.#compactedTo = machine.compactRevision;
     this.#options = options;
     this.applied = new AppliedIndex(machine.applied);
@@ -73,8 +71,9 @@ export class Replica {
     this.#valueOptions = { ...options, read };
   }
 
+  /** It changes together with the backend, so that no caller combines one's index with the other's rows. */
   get machine(): Machine {
-    return this.#machine;
+    return this.writer.machine;
   }
 
   /** The newest compact revision with no compaction steps left. A freshly restored machine has none left in memory. */
@@ -126,7 +125,6 @@ export class Replica {
     this.#queue = [];
     const machine = await this.writer.replace(load);
     this.#busy = this.#isHeld = this.#hasFailed = false;
-    this.#machine = machine;
     this.#compactedTo = machine.compactRevision;
     this.#follower?.replaced();
     this.applied.advance(machine.applied);
@@ -141,7 +139,7 @@ export class Replica {
   /** Resolves when all compaction steps are done. */
   async compactedPhysically(): Promise<void> {
     while (this.#compacting && !this.#stopped) await pause(this.#options.clock, MEMBER_LIMITS.compactionPauseMs);
-    await this.writer.reached(this.#machine.applied);
+    await this.writer.reached(this.machine.applied);
   }
 
   async stop(): Promise<void> {
@@ -171,12 +169,12 @@ export class Replica {
   }
 
   async #applyAll(batch: readonly Entry[], generation: number): Promise<void> {
-    const values = new EntryValues(this.#machine, this.#valueOptions);
+    const values = new EntryValues(this.machine, this.#valueOptions);
     // The keys that the entries of this turn delete, or undefined before its first entry.
     let turnKeys: number | undefined;
     let i = 0;
     while (i < batch.length && this.#mayApply(generation)) {
-      const keys = this.#machine.deletedKeys(batch[i] as Entry);
+      const keys = this.machine.deletedKeys(batch[i] as Entry);
       if (turnKeys !== undefined && turnKeys + keys > MEMBER_LIMITS.turnDeletedKeys) {
         // The clients of the earlier entries get their responses first, and garbage can be collected.
         this.#report();
@@ -200,9 +198,9 @@ export class Replica {
 
   #applyOne(entry: Entry, input: EntryInput): void {
     const { onApplied, onConfChange } = this.#options;
-    const applied = this.#machine.apply(entry, input);
+    const applied = this.machine.apply(entry, input);
     this.#follower?.applied(entry);
-    const change = this.#machine.confChange();
+    const change = this.machine.confChange();
     if (change !== undefined) onConfChange(change);
     onApplied(applied, entry);
     const changes = applied.events.length + applied.omittedEvents;
@@ -211,7 +209,7 @@ export class Replica {
   }
 
   #report(): void {
-    const index = this.#machine.applied;
+    const index = this.machine.applied;
     if (index === this.applied.index) return;
     this.applied.advance(index);
     this.#options.onBatch(index);
@@ -221,10 +219,10 @@ export class Replica {
     this.#compacting = true;
     try {
       while (!this.#stopped) {
-        const machine = this.#machine;
+        const machine = this.machine;
         const revision = machine.compactRevision;
         const isOwed = await this.#compactOnce(machine);
-        if (this.#stopped || this.#machine !== machine) continue;
+        if (this.#stopped || this.machine !== machine) continue;
         this.#compactedTo = revision;
         if (isOwed) this.#options.onCompacted(revision);
         if (machine.compactRevision === revision) break; // no newer compaction arrived meanwhile
@@ -241,7 +239,7 @@ export class Replica {
     // A compaction's own row is written before any of the deletes that it allows.
     await this.writer.reached(machine.applied);
     for (;;) {
-      if (this.#stopped || this.#machine !== machine) return isOwed;
+      if (this.#stopped || this.machine !== machine) return isOwed;
       if (!machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys)) return isOwed;
       isOwed = true;
       await pause(this.#options.clock, MEMBER_LIMITS.compactionPauseMs);
