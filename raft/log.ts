@@ -285,7 +285,8 @@ export class RaftLog {
   }
 
   #handOutLimit(): Index {
-    return this.isInstalling ? this.#handedOut : (Math.min(this.#commit, this.#stable) as Index);
+    if (this.isInstalling) return this.#handedOut;
+    return Math.min(this.#commit, this.#stable) as Index;
   }
 
   #truncateFrom(index: Index): void {
