@@ -36,8 +36,8 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'raft/log.js',
-        find: 'return Math.min(this.#commit, this.#stable);',
-        replace: 'return this.#commit;',
+        find: ': Math.min(this.#commit, this.#stable);',
+        replace: ': this.#commit;',
       },
       {
         file: 'raft/leader.js',
@@ -125,12 +125,5 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     find: 'return { view, meta, read: view.start(SNAPSHOT_READER, { clusterId, meta }) };',
     replace:
       'const { applied: index, appliedTerm: term } = replica.machine;\n        const newer = { ...meta, index, term };\n        return { view, meta: newer, read: view.start(SNAPSHOT_READER, { clusterId, meta: newer }) };',
-  }),
-  planted('tombstone-swept-first', {
-    story: 'a sweep deletes a tombstone before the rows that it hides, and the key returns at the next start',
-    profile: 'snapshots',
-    file: 'member/background/sweep.js',
-    find: 'return (!at.tombstone || this.#followsClean(piece)) && ',
-    replace: 'return at.tombstone && ',
   }),
 ];

@@ -46,8 +46,8 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     story: 'tombstones are deleted before the rows that they hide: a deleted key reappears after a restart',
     profile: 'slow-watchers',
     file: 'member/background/sweep.js',
-    find: 'return !this.#machine.isWanted(key, value);',
-    replace: 'return key.length === 17 && !this.#machine.isWanted(key, value);',
+    find: '(!at.tombstone || this.#followsClean(piece)) && ',
+    replace: 'at.tombstone && ',
   }),
   planted('sweep-takes-what-is-only-old', {
     story: 'a superseded row is deleted from the backend, although it can still be read',

@@ -1,5 +1,4 @@
 import { allocateBytes } from '../../base/bytes.ts';
-import type { BackendRow } from './backend.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 
 /**
@@ -11,6 +10,11 @@ const SIZES = 2;
 const TOMBSTONE = 0x74;
 const TWO_32 = 2 ** 32;
 const MAX_TOMBSTONE_BYTES = 2 ** 20;
+
+interface Row {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
 
 interface Chunk {
   readonly numbers: Float64Array;
@@ -33,7 +37,7 @@ export class PackKeys {
   }
 
   /** Adds a pack, or updates its sizes. */
-  add(pack: { readonly key: Uint8Array; readonly rows: readonly BackendRow[] }): void {
+  add(pack: { readonly key: Uint8Array; readonly rows: readonly Row[] }): void {
     if (!isRevision(pack.key)) return;
     const main = numberAt(pack.key, 0);
     const detail = detailOf(pack.key);
@@ -178,7 +182,7 @@ function insert(chunk: Chunk, i: number, main: number, detail: number): void {
 }
 
 /** A tombstone counts with its row's key, which is a large part of it. */
-function sizesOf(rows: readonly BackendRow[]): number {
+function sizesOf(rows: readonly Row[]): number {
   let valueBytes = 0;
   let tombstoneBytes = 0;
   for (const { key, value } of rows) {
