@@ -36,7 +36,7 @@ for (const name of names) {
     await cluster.leader();
     const events = cluster.events.get('m1') ?? [];
     const started = events.find((event) => event.type === 'started');
-    assert.equal(started?.type === 'started' && started.fromCheckpoint, title === '0.7.0-format5-checkpoint');
+    assert.equal(started?.type === 'started' && started.fromCheckpoint, false, 'their saved indexes are outdated');
     assert.deepEqual(
       events.filter(({ type }) => type === 'convertingDirectory'),
       format < 5 ? [{ type: 'convertingDirectory', fromFormat: format, toFormat: 5 }] : [],
