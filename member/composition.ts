@@ -495,6 +495,7 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
     backends: context.opened.backends,
     limits: member.limits,
     freeBytes: () => freeBytesAt(member.io, member.config.dataDir),
+    budget: member.budget,
     beforeSweep: (revision, options) => context.checkpointer.beforeSweep(revision, options),
     onEvent: (event) => events.report(event),
     onFailure: (error) => events.onFailure(error),

@@ -1,5 +1,6 @@
 import type { Revision } from '../../base/brand.ts';
 import { type Clock, DiskError } from '../../io/interfaces.ts';
+import type { MemoryBudget } from '../../io/memory-budget.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
 import type { BackendWriter } from '../apply/backend-writer.ts';
 import { pause } from '../clients/deadline.ts';
@@ -19,6 +20,7 @@ export interface SpaceReclaimerOptions {
   readonly freeBytes: () => Promise<number>;
   /** Returns the revision up to which rows may be deleted. See Checkpointer. */
   readonly beforeSweep: (revision: Revision, options: { readonly isExact: boolean }) => Promise<Revision>;
+  readonly budget: Pick<MemoryBudget, 'passed'>;
   readonly onEvent: (event: MemberEvent) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -121,6 +123,7 @@ export class SpaceReclaimer {
         freeBytes,
         withoutWrites: (work) => writer.standAside(work),
         pace,
+        onRead: (bytes) => this.#options.budget.passed(bytes),
         isStopped: () => this.#stopped,
       });
       const neededBytes = await sweep.run(extents);

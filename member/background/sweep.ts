@@ -1,5 +1,6 @@
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { BackendRow } from '../../storage/backend/backend.ts';
+import { BACKEND_LIMITS } from '../../storage/backend/limits.ts';
 import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { joined, type Piece, type SweptState } from './sweep-plan.ts';
@@ -14,6 +15,8 @@ export interface SweepOptions {
   readonly withoutWrites: (work: () => Promise<void>) => Promise<void>;
   /** Called before each piece, with the bytes of the previous one. */
   readonly pace: (doneBytes: number) => Promise<void>;
+  /** Called with the size of the rows that were read, which are garbage from then on. */
+  readonly onRead: (bytes: number) => void;
   readonly isStopped: () => boolean;
 }
 
@@ -29,6 +32,7 @@ export class Sweep {
   readonly #options: SweepOptions;
   /** No dead row is left before this key. */
   #cleanTo = EMPTY_BYTES;
+  #unreportedBytes = 0;
 
   constructor(state: SweptState, options: SweepOptions) {
     this.#state = state;
@@ -84,6 +88,11 @@ export class Sweep {
   }
 
   #isDead({ key, value }: BackendRow, piece: Piece): boolean {
+    this.#unreportedBytes += value.length;
+    if (this.#unreportedBytes >= BACKEND_LIMITS.scanBytes) {
+      this.#options.onRead(this.#unreportedBytes);
+      this.#unreportedBytes = 0;
+    }
     const at = decodeRevisionKey(key);
     if (at === undefined || at.main > this.#options.through) return false;
     return (!at.tombstone || this.#followsClean(piece)) && !this.#state.machine.isWanted(key, value);

@@ -51,6 +51,9 @@ export const BACKEND_LIMITS = {
   /** Keys that one pool thread looks up at a time, and the maximum number of such threads. */
   lookupKeys: 16,
   maxLookupThreads: 8,
+  /** A purge writes when it has this many operations or bytes. */
+  purgeOps: 512,
+  purgeBytes: 1024 * 1024,
   /** How many packs are read at a time when their rows change. */
   rewriteBounds: { limit: 64, maxBytes: 512 * 1024 },
 } as const;

@@ -175,8 +175,8 @@ export class PackedBackend implements Backend {
    */
   async purge(range: Required<BackendRange>, isDead: (row: BackendRow) => boolean): Promise<number> {
     let deleted = 0;
+    let ops: PackOp[] = [];
     for await (const packs of this.#packsIn(range)) {
-      const deletes: PackOp[] = [];
       /** The remaining rows of each run of changed packs. */
       const runs: BackendRow[][] = [[]];
       for (const { key, rows } of packs) {
@@ -184,12 +184,16 @@ export class PackedBackend implements Backend {
         deleted += rows.length - kept.length;
         if (kept.length === rows.length) runs.push([]);
         else {
-          deletes.push({ op: 'delete', space: PACKED_SPACE, key });
+          ops.push({ op: 'delete', space: PACKED_SPACE, key });
           runs.at(-1)?.push(...kept);
         }
       }
-      await this.#writePacked([], [...deletes, ...runs.flatMap(packed)]);
+      ops.push(...runs.flatMap(packed));
+      if (ops.length < BACKEND_LIMITS.purgeOps && sizeOfWrite(ops) < BACKEND_LIMITS.purgeBytes) continue;
+      await this.#writePacked([], ops);
+      ops = [];
     }
+    await this.#writePacked([], ops);
     return deleted;
   }
 

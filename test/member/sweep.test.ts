@@ -67,6 +67,7 @@ test('whichever extents a sweep leaves out, and wherever it stops, no key change
       freeBytes: async () => freeBytes,
       withoutWrites: (work) => work(),
       pace: async () => undefined,
+      onRead: () => undefined,
       isStopped: () => --steps < 0,
     });
     const all = await surveyExtents(state, through, CLOCK);
