@@ -243,7 +243,7 @@ async function writeSnapshot(backend: Backend, path: string): Promise<void> {
   const file = await nodeDisk.open(path, 'create');
   try {
     let offset = 0;
-    for await (const { bytes, remainingBytes } of etcdSnapshot(backend.view())) {
+    for await (const { bytes, remainingBytes } of etcdSnapshot(backend.view({ isLive: true }))) {
       await file.write(offset, [bytes]);
       offset += bytes.length;
       onProgress(offset, offset + remainingBytes);
