@@ -147,9 +147,9 @@ export class Driver {
   }
 
   /** Steps down and asks the most up-to-date follower to take over. Works even while a log write is stuck. */
-  stepDown(): void {
+  stepDown(avoided?: readonly MemberId[]): void {
     if (this.#stopped || this.#installing) return;
-    this.#raft.stepDown();
+    this.#raft.stepDown(avoided);
     this.#takeOne();
   }
 

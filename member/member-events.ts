@@ -26,6 +26,8 @@ export class MemberEvents {
   #hasAlarmChanges = false;
   #isLearner = false;
   #isRemoved = false;
+  /** The last other member that has led. */
+  #formerLeader = NO_MEMBER;
   #fenced: string | undefined;
   #raising: Promise<void> | undefined;
 
@@ -83,8 +85,8 @@ export class MemberEvents {
   }
 
   /** Steps down in favour of the most up-to-date follower. Called only on a tick, never during a Ready. */
-  stepDown(reason: StepDownReason, waitedMs: number): void {
-    this.#context.driver.stepDown();
+  stepDown(reason: StepDownReason, waitedMs: number, avoided?: readonly MemberId[]): void {
+    this.#context.driver.stepDown(avoided);
     this.report({ type: 'steppedDown', reason, waitedMs });
   }
 
@@ -152,7 +154,9 @@ export class MemberEvents {
   /** Steps down if this member is fenced. Called only on a tick, never during a Ready. */
   #leaveLeadership(): void {
     if (this.#fenced === undefined || !this.#context.member.isLeader) return;
-    this.stepDown('corrupt', 0);
+    // The former leader may have handed over because it is fenced too, and its alarm may not be applied yet.
+    const accused = this.#context.member.machine.alarms(AlarmType.CORRUPT).map(({ memberID }) => memberID as MemberId);
+    this.stepDown('corrupt', 0, [...accused, this.#formerLeader]);
   }
 
   #onMembers(members: readonly MemberRecord[]): void {
@@ -198,6 +202,7 @@ export class MemberEvents {
     this.report({ type: 'leaderChanged', leader, term, isSelf: role === 'leader' });
     this.#context.background.silence.judge();
     if (leader === NO_MEMBER) return;
+    if (role !== 'leader') this.#formerLeader = leader;
     this.#context.proposals.leaderChanged();
     this.#context.reads.leaderChanged();
     this.#context.peers.leaderChanged(leader);

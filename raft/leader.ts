@@ -124,15 +124,13 @@ export function startTransfer(core: Core, leadership: Leadership, to: MemberId):
   else progress.nudged = true;
 }
 
-/** Steps down and asks the active voter with the longest log to campaign immediately. */
-export function stepDown(core: Core, leadership: Leadership): void {
-  let successor: MemberId | undefined;
-  let farthest = -1;
-  for (const [member, { match, recentActive, learner }] of leadership.progress) {
-    if (member === core.id || learner || !recentActive || match <= farthest) continue;
-    successor = member;
-    farthest = match;
-  }
+/** Steps down and asks the active voter with the longest log to campaign immediately. `avoided` ones come last. */
+export function stepDown(core: Core, leadership: Leadership, avoided: readonly MemberId[] = []): void {
+  const rankOf = (member: MemberId): number => (avoided.includes(member) ? 1 : 0);
+  const [successor] =
+    [...leadership.progress]
+      .filter(([member, { recentActive, learner }]) => member !== core.id && recentActive && !learner)
+      .sort(([a, first], [b, second]) => rankOf(a) - rankOf(b) || second.match - first.match)[0] ?? [];
   core.becomeFollower(core.term, NO_MEMBER);
   if (successor !== undefined) core.send({ type: 'timeout-now', to: successor });
 }

@@ -283,9 +283,9 @@ class Node implements RaftNode {
     releaseLog(this.#touched, index);
   }
 
-  stepDown(): void {
+  stepDown(avoided?: readonly MemberId[]): void {
     const core = this.#touched;
-    if (core.leadership !== undefined) stepDown(core, core.leadership);
+    if (core.leadership !== undefined) stepDown(core, core.leadership, avoided);
     else if (core.role !== 'follower') core.becomeFollower(core.term, NO_MEMBER);
   }
 

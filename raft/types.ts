@@ -322,8 +322,8 @@ export interface RaftNode {
   logNeeds(): readonly LogNeed[];
   /** Gives up the compacted entries up to and including `index`. A follower that needs them receives a snapshot. */
   release(index: Index): void;
-  /** Steps down (on a stalled disk or shutdown) and asks the most up-to-date follower to campaign immediately. */
-  stepDown(): void;
+  /** Steps down (on a stalled disk or shutdown) and asks the most up-to-date follower to campaign immediately, but `avoided` ones last. */
+  stepDown(avoided?: readonly MemberId[]): void;
   status(): RaftStatus;
   /** Returns the term of an entry that is not released or of the one before those, and undefined for any other. */
   termOf(index: Index): Term | undefined;

@@ -1,6 +1,7 @@
 import { NO_MEMBER } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { DiskError } from '../../io/interfaces.ts';
+import { AlarmType } from '../../proto/gen/etcd.ts';
 import { BACKEND_LIMITS } from '../../storage/backend/limits.ts';
 import { META } from '../../storage/machine/rows.ts';
 import { SnapshotError } from '../../storage/snapshots/snapshot-error.ts';
@@ -12,13 +13,14 @@ import { freeBytesAt } from '../member-io.ts';
 const UNFLUSHED_BYTES = BACKEND_LIMITS.writeBuffers * BACKEND_LIMITS.writeBufferBytes;
 
 /**
- * Returns the disk space that a member can gain for a snapshot by discarding its own revisions. It does so only while
- * another member leads, which shows that the cluster does not depend on them.
+ * Reports whether a member may discard its revisions for a snapshot. They must be large enough to matter, and a healthy
+ * member must lead, which shows that the cluster does not depend on them.
  */
-export async function discardableBytes({ leader, isLeader, replica }: LocalMember): Promise<number> {
-  if (leader === NO_MEMBER || isLeader) return 0;
+export async function mayDiscard({ leader, isLeader, replica, machine, limits }: LocalMember): Promise<boolean> {
+  if (leader === NO_MEMBER || isLeader) return false;
+  if (machine.alarms(AlarmType.CORRUPT).some(({ memberID }) => memberID === leader)) return false;
   const size = await replica.writer.size().catch(() => undefined);
-  return size?.totalBytes ?? 0;
+  return (size?.totalBytes ?? 0) >= limits.minFreeDiskBytes;
 }
 
 /**
@@ -35,7 +37,7 @@ export async function reserveForSnapshot(
   const spareBytes = async (): Promise<number> =>
     (await freeBytesAt(io, config.dataDir)) - Math.min(receivedBytes, UNFLUSHED_BYTES);
   if ((await spareBytes()) >= 2 * limits.minFreeDiskBytes + MEMBER_LIMITS.snapshotSpaceCheckBytes) return;
-  if ((await discardableBytes(member)) >= limits.minFreeDiskBytes) {
+  if (await mayDiscard(member)) {
     const { backend } = replica.writer;
     fence('it has discarded its data, because the disk is too small for that and the snapshot that replaces it');
     try {
@@ -46,5 +48,5 @@ export async function reserveForSnapshot(
     }
   }
   if ((await spareBytes()) < MEMBER_LIMITS.snapshotSpaceCheckBytes)
-    throw new SnapshotError('NO_SPACE', config.dataDir, 'the disk is too small for the snapshot: enlarge it');
+    throw new SnapshotError('NO_SPACE', config.dataDir, "this member's disk is too small for the snapshot: enlarge it");
 }

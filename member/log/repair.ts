@@ -11,7 +11,7 @@ import { freeBytesAt } from '../member-io.ts';
 import type { MemberEvent } from '../observer.ts';
 import { hex } from '../peers/hello.ts';
 import { resultOf } from '../peers/peers.ts';
-import { discardableBytes } from './incoming-space.ts';
+import { mayDiscard } from './incoming-space.ts';
 import { downloadSnapshot } from './snapshot-download.ts';
 import type { SnapshotReceiver } from './snapshot-receiver.ts';
 
@@ -76,7 +76,7 @@ export class Repair {
     const { clock } = member.io;
     const startMs = clock.nowMs();
     try {
-      await this.#assertSpace((await this.#stateBytes()) - (await discardableBytes(member)));
+      if (!(await mayDiscard(member))) await this.#assertSpace(await this.#stateBytes());
       await this.#copyFromAny();
     } catch (error) {
       if (!member.isRunning || this.#isNeedless) return;
@@ -136,7 +136,6 @@ export class Repair {
     });
     let term = 0 as Term;
     const check = async ({ offset, meta }: SnapshotChunk): Promise<void> => {
-      await this.#assertSpace(0);
       if (offset > 0) return;
       const status = await member.ask(from, { case: 'memberStatus', memberStatus: {} }, REPAIR_LIMITS.callTimeoutMs);
       term = resultOf(status, 'memberStatus').memberStatus.term as Term;

@@ -61,7 +61,7 @@ export async function rebuildBackend(
       const why = messageOf(error);
       throw new StoreError(
         'CORRUPT',
-        `the backend of this member is damaged (${reason}), but its log is intact. It takes its state from another member when one can be reached: ${why}. Start it again once another member runs`,
+        `the backend of this member is damaged (${reason}), but its log is intact. It takes its state from another member when one can be reached: ${why}. Start it again once another member runs. If there is none with intact data, restore a backup`,
       );
     },
   );

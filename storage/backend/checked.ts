@@ -89,7 +89,7 @@ class CheckedBackend implements Backend {
   }
 
   async freezeOnThread(): Promise<FrozenView | undefined> {
-    const view = await this.#inner.freezeOnThread?.();
+    const view = await this.#reportDamage(async () => this.#inner.freezeOnThread?.());
     if (view === undefined) return undefined;
     return {
       scan: (space, range) => this.#reportDamage(() => view.scan(space, range)),

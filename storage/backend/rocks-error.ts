@@ -5,8 +5,8 @@ import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 const CODE_OF: readonly (readonly [RegExp, DiskErrorCode])[] = [
   [/No space left|NoSpace|Disk quota exceeded/i, 'NO_SPACE'],
   [/corruption|checksum mismatch/i, 'CORRUPT'],
-  // A file that the database refers to is gone. RocksDB opens a blob file only when it is first read.
-  [/for random read: .*\.(blob|sst): No such file/, 'CORRUPT'],
+  // A file that the database refers to is gone. RocksDB notices when it reads the file, or links it into a checkpoint.
+  [/(for random read:|while link file to) .*\.(blob|sst): No such file/, 'CORRUPT'],
   [/lock hold by current process|While lock file|locked|Resource temporarily unavailable/i, 'LOCKED'],
   [/Permission denied|Read-only file system/i, 'PERMISSION'],
   [/No such file or directory/i, 'NOT_FOUND'],

@@ -45,7 +45,7 @@ export class Checkpoints {
     return this.#open.size;
   }
 
-  /** Returns a new view, or undefined if too many are open, or if the disk or the system does not allow one. */
+  /** Returns a new view, or undefined if too many are open, or if the disk or the system does not allow one. Errors: CORRUPT. */
   async freeze(): Promise<FrozenView | undefined> {
     if (this.#open.size >= this.#maxOpen) return undefined;
     const { path: database, options } = this.#options;
@@ -64,6 +64,10 @@ export class Checkpoints {
         return thread.call(path, call).finally(assertOpen);
       });
     } catch (error) {
+      if (error instanceof DiskError && error.code === 'CORRUPT') {
+        await close();
+        throw error;
+      }
       if (!this.#hasWarned && closing === undefined) options.onUnthreaded?.(messageOf(error));
       this.#hasWarned = true;
       await close();

@@ -116,6 +116,24 @@ test(
   },
 );
 
+test('fenced members hand the leadership to the healthy one, not to each other', TIMEOUT, async (t) => {
+  const cluster = await running(t);
+  const leader = await cluster.leader();
+  const others = cluster.names.filter((name) => name !== leader);
+  const [second = '', healthy = ''] = others.sort((a, b) => (cluster.member(a).id < cluster.member(b).id ? -1 : 1));
+  const { term } = cluster.member(leader).raftStatus();
+  for (const name of [second, leader]) {
+    cluster.delayRepair(name);
+    cluster
+      .member(name)
+      .replica.writer.readRevisions([{ main: 1, sub: 9 }], 0)
+      .catch(() => undefined);
+    await until(() => cluster.member(name).fenced !== undefined);
+  }
+  await until(() => cluster.member(healthy).isLeader);
+  assert.ok(cluster.member(healthy).raftStatus().term <= term + 4);
+});
+
 test('a diverged leader steps down and repairs itself, not the healthy majority', TIMEOUT, async (t) => {
   const cluster = await running(t);
   await putAll(cluster, 5);

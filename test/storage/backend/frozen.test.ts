@@ -116,6 +116,14 @@ test('the exit of the thread fails its readers, and the next view gets a new one
   assert.deepEqual(damage, []);
 });
 
+test('a deleted table file is reported as damage, although it is still open', async (t) => {
+  const { backend, path, damage } = await filled(t);
+  await backend.sync();
+  for (const name of await readdir(path)) if (name.endsWith('.sst')) await rm(join(path, name));
+  await assert.rejects(freeze(backend), { code: 'CORRUPT' });
+  assert.equal(damage[0]?.code, 'CORRUPT');
+});
+
 test('damage that the thread finds is reported', async (t) => {
   const { backend, path, damage } = await filled(t);
   await backend.sync();
