@@ -99,19 +99,19 @@ test('a snapshot is sent in a window that acknowledgements advance', () => {
   assert.deepEqual(offsets(), [0], 'the first read alone tells which snapshot it is');
   assert.deepEqual(offsets(), [], 'a read is asked once');
   assert(sender.provide(chunk(0, 10)));
-  assert.deepEqual(offsets(), [10, 20, 30]);
+  assert.deepEqual(offsets(), [10, 20, 30, 40, 50, 60, 70]);
   assert(!sender.provide(chunk(20, 10)), 'chunks go out in order');
   assert(sender.provide(chunk(10, 10)));
   assert(sender.provide(chunk(20, 10)));
   sender.acknowledge(10);
-  assert.deepEqual(offsets(), [40]);
+  assert.deepEqual(offsets(), [80]);
   assert(sender.provide(chunk(30, 10)));
   assert(sender.provide(chunk(40, 5, true)), 'the last one is shorter');
   sender.acknowledge(30);
   assert.deepEqual(offsets(), [], 'nothing lies beyond the last one');
 
   sender.refuse(20);
-  assert.deepEqual(offsets(), [20, 30, 40, 50], 'a refusal rewinds');
+  assert.deepEqual(offsets(), [20, 30, 40, 50, 60, 70, 80, 90], 'a refusal rewinds');
   sender.refuse(20);
   assert.deepEqual(offsets(), [], 'once');
 
@@ -120,7 +120,7 @@ test('a snapshot is sent in a window that acknowledgements advance', () => {
   for (const offset of [20, 30]) assert(sender.provide(chunk(offset, 10)));
   assert(sender.provide(chunk(40, 5, true)));
   for (let i = 0; i < 3; i++) sender.tick();
-  assert.deepEqual(offsets(), [20, 30, 40, 50], 'silence rewinds too');
+  assert.deepEqual(offsets(), [20, 30, 40, 50, 60, 70, 80, 90], 'silence rewinds too');
 
   sender.unavailable();
   assert.deepEqual(offsets(), [], 'after a read that failed it waits');
