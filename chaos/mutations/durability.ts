@@ -36,8 +36,8 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'raft/log.js',
-        find: ': Math.min(this.#commit, this.#stable);',
-        replace: ': this.#commit;',
+        find: 'return Math.min(this.#commit, this.#stable);',
+        replace: 'return this.#commit;',
       },
       {
         file: 'raft/leader.js',
