@@ -66,6 +66,7 @@ export class ApiError extends Error {
     | 'patch-test-failed'
     | 'cache-unready'
     | 'deadline'
+    | 'outdated'
     | 'permanent-object';
   constructor(code: number, reason: StatusReason, message: string, details?: StatusDetails, listContinue?: string) {
     super(message);

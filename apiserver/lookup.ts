@@ -1,8 +1,8 @@
-import type { Namespaces } from './admission/plugins/namespace-lifecycle.ts';
 import type { ClusterObjects } from './api/cluster-objects.ts';
 import type { Secret } from './api/core/secret.ts';
 import type { LabelWriter } from './authn/legacy-token-use.ts';
 import type { ObjectLookup } from './authn/service-account.ts';
+import { dependOn, type Reader } from './cache/dependency.ts';
 import { wholeObject } from './cache/whole-objects.ts';
 import { isNotFound, unless } from './controller-api/calls.ts';
 import { namespaceObject } from './controllers/system-namespaces.ts';
@@ -67,37 +67,34 @@ export function clusterObjects(catalog: Catalog, registry: Registry): ClusterObj
     return catalog.lookup(group, 'v1', plural);
   };
   return {
-    async find<T>(kind: string, namespace: string, name: string): Promise<T | undefined> {
-      const definition = definitionOf(kind);
-      if (definition === undefined) return undefined;
-      const cached = registry.cache(definition).get(namespace, name)?.object();
-      return (cached ?? (await unless(registry.get(definition, namespace, name), isNotFound))) as T | undefined;
+    async find<T>(kind: string, namespace: string, name: string, reader?: Reader<T>): Promise<T | undefined> {
+      const resource = definitionOf(kind);
+      if (resource === undefined) return undefined;
+      const cache = registry.cache(resource);
+      const cached = cache.get(namespace, name)?.object();
+      const found = cached ?? (await unless(registry.get(resource, namespace, name), isNotFound));
+      const revision = cached === undefined ? Number(found?.metadata?.resourceVersion) : cache.revision;
+      if (found !== undefined && reader !== undefined)
+        dependOn(reader, { resource, cache, namespace, name }, [found], revision);
+      return found as T | undefined;
     },
-    async list<T>(kind: string, namespace?: string): Promise<readonly T[]> {
-      const definition = definitionOf(kind);
-      if (definition === undefined) return [];
-      const cache = registry.cache(definition);
+    async list<T>(kind: string, namespace = '', reader?: Reader<T>): Promise<readonly T[]> {
+      const resource = definitionOf(kind);
+      if (resource === undefined) return [];
+      const cache = registry.cache(resource);
       await cache.ready();
-      return cache.list(namespace).map((one) => one.object() as T);
+      const objects = cache.list(namespace).map((one) => one.object());
+      if (reader !== undefined) dependOn(reader, { resource, cache, namespace, name: '' }, objects);
+      return objects as T[];
     },
   };
 }
 
-/** Namespaces as admission sees them. */
-export function clusterNamespaces(
-  catalog: Catalog,
-  registry: Registry,
-): Namespaces & { readonly create: (name: string) => Promise<unknown> } {
-  const definition = (): ResourceDefinition => {
-    const found = catalog.lookup('', 'v1', 'namespaces');
-    if (found === undefined) throw notFound({ group: '', resource: 'namespaces' }, '');
-    return found;
-  };
-  return {
-    cached: (name) => registry.cache(definition()).get('', name)?.object(),
-    live: (name) => registry.get(definition(), '', name),
-    create: (name) => registry.create(definition(), '', namespaceObject(name)),
-  };
+/** Creates a namespace as the server itself. Errors: ApiError. */
+export function createNamespace(catalog: Catalog, registry: Registry, name: string): Promise<unknown> {
+  const definition = catalog.lookup('', 'v1', 'namespaces');
+  if (definition === undefined) throw notFound({ group: '', resource: 'namespaces' }, '');
+  return registry.create(definition, '', namespaceObject(name));
 }
 
 /** Several built-in resources of a v1 group; undefined when one of them is not served. */

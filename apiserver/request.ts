@@ -1,4 +1,5 @@
 import type { CancelSignal } from '../base/cancel.ts';
+import type { Dependencies } from './cache/dependency.ts';
 import type { Json } from './scheme/json.ts';
 
 /** The user that sends a request. Source: Kubernetes authentication user.Info. */
@@ -64,6 +65,8 @@ export interface RequestContext {
   /** Absent if the request is not audited. */
   readonly audit?: AuditTrail | undefined;
   readonly excused?: ExcusedTime | undefined;
+  /** Collects the stored state that the request's writes rely on. */
+  readonly dependencies?: Dependencies | undefined;
   /** What the request costs its user. */
   readonly charge?: { countWrite(): void } | undefined;
 }

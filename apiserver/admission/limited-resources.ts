@@ -1,26 +1,19 @@
 import { parseAmounts } from '../api/core/pod-spec/resources.ts';
-import { countsIn, type QuotaRules, scopesOf } from '../api/core/quota-usage.ts';
+import { countsIn, scopesOf } from '../api/core/quota-usage.ts';
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../api/core/resource-quota.ts';
 import { ApiError } from '../errors.ts';
 import type { LimitedResource } from './configuration/shapes.ts';
-
-/** One write, as quotas see it. */
-interface Use {
-  /** `pods`, `deployments.apps`. */
-  readonly resource: string;
-  readonly rules: QuotaRules<unknown>;
-  readonly object: unknown;
-  /** The stored object; undefined if the object is new. */
-  readonly old: unknown;
-  readonly nowMs: number;
-  readonly refuse: (why: string) => ApiError;
-}
+import type { Use } from './quota-charge.ts';
 
 /**
  * Rejects the use of limited resources that no quota covers. Errors: ApiError. Source: apiserver
  * admission/plugin/resourcequota CheckRequest.
  */
-export function checkLimited(limited: readonly LimitedResource[], quotas: readonly ResourceQuota[], use: Use): void {
+export function checkLimited(
+  limited: readonly LimitedResource[],
+  quotas: readonly ResourceQuota[],
+  use: Use & { readonly resource: string },
+): void {
   const { rules, object } = use;
   const used = usedMore(use);
   if (used.length === 0) return;

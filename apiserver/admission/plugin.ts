@@ -1,6 +1,6 @@
 import type { Pacer } from '../../io/pacer.ts';
+import type { Charge } from '../registry/charge.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import type { NamespacePrecondition } from '../registry/namespace-precondition.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
 import type { RequestContext } from '../request.ts';
 import type { WantedKind } from '../scheme/decode.ts';
@@ -25,15 +25,10 @@ export interface AdmissionRequest {
   readonly context: RequestContext;
   /** Divides the work of the plugins into slices. Without it they never pause. */
   readonly pacer?: Pacer;
-  /** Set by the namespace lifecycle plugin. The object is created only while its namespace is unchanged. */
-  namespacePrecondition?: NamespacePrecondition;
+  /** Set by the quota plugin, and stored in one transaction with the object. */
+  charge?: Charge;
   /** Set by the chain. Tracks whether webhooks and policies are called again. */
   reinvocation?: Reinvocation;
-  /**
-   * Steps that validating plugins register, to run if the write fails after all (its name is taken, or the object
-   * changed).
-   */
-  readonly undo?: (() => Promise<void>)[];
 }
 
 /** One plugin of the chain. It rejects a request by throwing ApiError (403 Forbidden by default). */

@@ -1,13 +1,14 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { BuiltInKind, ClusterObjects } from '../api/cluster-objects.ts';
+import type { Namespace } from '../api/core/namespace.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
+import type { Reader } from '../cache/dependency.ts';
 import { notFound } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Features } from '../scheme/features.ts';
 import type { PluginConfigurations, StaticManifests } from './configuration/settings.ts';
-import type { Namespaces } from './plugins/namespace-lifecycle.ts';
 import type { AdmissionTimers, PodSecurityCounters } from './timers.ts';
 
 /** Returns an object that must exist. Errors: ApiError 404. */
@@ -19,10 +20,20 @@ export async function requireObject<T>(
 ): Promise<T> {
   const found = name === '' ? undefined : await objects.find<T>(kind, namespace, name);
   if (found !== undefined) return found;
-  if (kind === 'namespaces') throw notFound({ group: '', resource: kind }, name);
   // kube-apiserver's listers name the resource in the singular.
   const [plural = '', ...group] = kind.split('.');
   throw notFound({ group: group.join('.'), resource: plural.slice(0, -1) }, name);
+}
+
+/** Returns a namespace on which a request depends. Errors: ApiError 404. */
+export async function requireNamespace(
+  objects: ClusterObjects,
+  name: string,
+  reader: Reader<Namespace>,
+): Promise<Namespace> {
+  const found = name === '' ? undefined : await objects.find<Namespace>('namespaces', '', name, reader);
+  if (found === undefined) throw notFound({ group: '', resource: 'namespaces' }, name);
+  return found;
 }
 
 /** Settings of plug-ins that come from flags. */
@@ -46,13 +57,14 @@ export const DEFAULT_ADMISSION_SETTINGS: AdmissionSettings = {
 export interface AdmissionServices {
   readonly features: Features;
   readonly objects: ClusterObjects;
-  readonly namespaces: Namespaces;
   readonly createNamespace: (name: string) => Promise<unknown>;
   readonly authorizer: Authorizer;
   readonly catalog: Catalog;
   /** The registry for the server's own writes. */
   readonly registry: Registry;
   readonly settings: AdmissionSettings;
+  /** Whether this server runs the controller of ResourceQuotas. */
+  readonly hasQuotaController?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly timers?: AdmissionTimers;

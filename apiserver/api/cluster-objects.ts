@@ -1,11 +1,15 @@
+import type { Reader } from '../cache/dependency.ts';
 import type { EndpointSlice } from './discovery/endpoint-slice.ts';
 
-/** Built-in objects as plugins see them: frozen, of the type that the caller names. */
+/**
+ * Built-in objects as plugins see them: frozen, of the type that the caller names. With a `reader`, its request is stored
+ * only while the result holds. A list can have one only if its kind has markers (`../registry/markers.ts`).
+ */
 export interface ClusterObjects {
   /** Finds an object in the watch cache, falling back to the store. */
-  find<T>(kind: BuiltInKind, namespace: string, name: string): Promise<T | undefined>;
+  find<T>(kind: BuiltInKind, namespace: string, name: string, reader?: Reader<T>): Promise<T | undefined>;
   /** Lists the objects of one namespace or of all, from the watch cache once it is filled. */
-  list<T>(kind: BuiltInKind, namespace?: string): Promise<readonly T[]>;
+  list<T>(kind: BuiltInKind, namespace?: string, reader?: Reader<T>): Promise<readonly T[]>;
   /** Set if this server simulates nodes. Without it, every object is real. */
   readonly simulation?: Simulation | undefined;
   /** Called when a call to an endpoint of a Service has failed. */

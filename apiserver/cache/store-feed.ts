@@ -7,7 +7,7 @@ import { Pacer } from '../../io/pacer.ts';
 import { sleep } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
 import { ApiError } from '../errors.ts';
-import { KeyPending } from '../scheme/pending-key.ts';
+import { FetchPending } from '../scheme/pending-key.ts';
 import { eachWithConversions, isConversionPending } from '../scheme/remote-conversion.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
@@ -365,7 +365,7 @@ export class StoreFeed {
       const fault = faultOf(error);
       if (error instanceof TransformError)
         this.#undecryptable = { key, reason: 'the value cannot be decrypted', fault };
-      if (error instanceof TransformError || error instanceof KeyPending || isConversionPending(error)) throw error;
+      if (error instanceof TransformError || error instanceof FetchPending || isConversionPending(error)) throw error;
       this.#onError(`the object at ${key} cannot be read`, error);
       const reason = error instanceof UnreadableValue ? error.message : 'the value is malformed';
       return { ...place, key, reason, fault, resourceVersion };

@@ -38,7 +38,7 @@ import { authorizationMetrics } from '../filters/authorization-metrics.ts';
 import { podSecurityCounters } from '../filters/pod-security-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
-import { clusterLookup, clusterNamespaces, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
+import { clusterLookup, createNamespace, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
 import { collectorGuard } from '../past/collector-guard.ts';
 import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
@@ -313,15 +313,14 @@ function withEventTtl(
 }
 
 function admissionPlugins(
-  { admission: flags, clock, random }: ServerSettings,
+  { admission: flags, controllers, clock, random }: ServerSettings,
   { catalog, registry }: Storage,
   services: Pick<AdmissionServices, 'features' | 'authorizer' | 'timers' | 'podSecurityCounters' | 'objects'>,
 ): readonly AdmissionPlugin[] {
-  const namespaces = clusterNamespaces(catalog, registry);
   return buildPlugins(flags, {
     ...services,
-    namespaces,
-    createNamespace: namespaces.create,
+    createNamespace: (name) => createNamespace(catalog, registry, name),
+    hasQuotaController: controllers.includes('resourcequota'),
     catalog,
     registry,
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,

@@ -22,7 +22,7 @@ import type { ControllerServices } from './controller.ts';
 import { type Identity, identityOf } from './identities.ts';
 
 export interface RequestParts extends Pick<ControllerServices, 'catalog' | 'clock' | 'random'> {
-  readonly registry: Registry & Pick<StoreRegistry, 'createSubresource'>;
+  readonly registry: Registry & Pick<StoreRegistry, 'createSubresource' | 'repeatIfOutdated'>;
   readonly authorizer: Authorizer;
   readonly audit: AuditLog | undefined;
   readonly accounts?: Accounts;
@@ -79,10 +79,10 @@ export class ControllerRegistry implements Registry {
   }
 
   async create(...[definition, namespace, body, options]: Parameters<Registry['create']>): Promise<KubeObject> {
-    const { object } = await this.#send('create', { definition, namespace, name: '' }, async (context) => {
+    const { object } = await this.#send('create', { definition, namespace, name: '' }, async (context, served) => {
       context.audit?.requestObject(body);
       return {
-        object: await this.#parts.registry.create(definition, namespace, body, this.#options(options, context)),
+        object: await this.#parts.registry.create(served, namespace, body, this.#options(options, context)),
       };
     });
     return object;
@@ -96,22 +96,22 @@ export class ControllerRegistry implements Registry {
     const endpoint = subresource === '' ? definition.plural : `${definition.plural}/${subresource}`;
     const verb = isApplied || patches.includes('*') || patches.includes(endpoint) ? 'patch' : 'update';
     const target = { definition, namespace, name, subresource };
-    return this.#send(verb, target, (context) => {
+    return this.#send(verb, target, (context, served) => {
       const recorded: Change = async (current) => {
         const next = await change(current);
         context.audit?.requestObject(viewOf(target, next));
         return next;
       };
-      return this.#parts.registry.update(definition, namespace, name, recorded, this.#options(options, context));
+      return this.#parts.registry.update(served, namespace, name, recorded, this.#options(options, context));
     });
   }
 
   delete(
     ...[definition, namespace, name, options = {}]: Parameters<Registry['delete']>
   ): ReturnType<Registry['delete']> {
-    return this.#send('delete', { definition, namespace, name }, (context) => {
+    return this.#send('delete', { definition, namespace, name }, (context, served) => {
       context.audit?.requestObject(bodyOf(options));
-      return this.#parts.registry.delete(definition, namespace, name, this.#options(options, context));
+      return this.#parts.registry.delete(served, namespace, name, this.#options(options, context));
     });
   }
 
@@ -135,7 +135,7 @@ export class ControllerRegistry implements Registry {
   async #send<T extends { readonly object: KubeObject }>(
     verb: Verb,
     target: Target,
-    write: (context: RequestContext) => Promise<T>,
+    write: (context: RequestContext, definition: ResourceDefinition) => Promise<T>,
   ): Promise<T> {
     const { user, skips } = this.#identity;
     const info = infoOf(verb, target);
@@ -151,7 +151,7 @@ export class ControllerRegistry implements Registry {
       await charge?.nextSlice();
       const query = new URLSearchParams();
       const signal = new Cancellation();
-      const result = await write({
+      const context: RequestContext = {
         info,
         user,
         userAgent: this.#userAgent,
@@ -162,7 +162,10 @@ export class ControllerRegistry implements Registry {
         charge,
         isInternal: true,
         warn() {},
-      });
+      };
+      const result = await this.#parts.registry.repeatIfOutdated({ verb, resource: info }, (dependencies) =>
+        write({ ...context, dependencies }, this.#served(target.definition)),
+      );
       const isShown = audit?.rule.level === 'RequestResponse';
       audit?.answered(status, isShown ? encode(viewOf(target, result.object)) : undefined);
       return result;
@@ -176,6 +179,15 @@ export class ControllerRegistry implements Registry {
       charge?.close();
       await audit?.reach('ResponseComplete');
     }
+  }
+
+  /** Returns the present definition of a custom resource. Errors: ApiError 404. */
+  #served(definition: ResourceDefinition): ResourceDefinition {
+    const { group, version, plural, source } = definition;
+    const served =
+      source === undefined || source.holds() ? definition : this.#parts.catalog.lookup(group, version, plural);
+    if (served === undefined) throw noSuchPath();
+    return served;
   }
 
   /** Returns undefined if the request is not recorded. Errors: ApiError 500 in blocking-strict mode. */

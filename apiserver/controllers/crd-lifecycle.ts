@@ -94,7 +94,7 @@ export function crdLifecycle({
   }
 
   /**
-   * Deletes every object, and returns how many of them wait for finalizers. As in kube-apiserver, these deletions are no
+   * Deletes every object, and returns how many of them are left. As in kube-apiserver, these deletions are no
    * requests: the webhook of an operator that is being uninstalled must not block them.
    */
   async function deleteObjects(crd: CustomResourceDefinition): Promise<number> {
@@ -107,11 +107,12 @@ export function crdLifecycle({
     await cache.waitFresh();
     let left = 0;
     await forEachBounded(cache.list(), CLEANUP_CONCURRENCY, async ({ namespace, name }) => {
-      const deleted = await unless(
-        registry.delete(definition, namespace, name, { leader }),
-        (error) => isNotFound(error) || isConflict(error),
-      );
-      if (deleted !== undefined && !deleted.gone) left++;
+      try {
+        if (!(await registry.delete(definition, namespace, name, { leader })).gone) left++;
+      } catch (error) {
+        if (isConflict(error)) left++;
+        else if (!isNotFound(error)) throw error;
+      }
     });
     return left;
   }

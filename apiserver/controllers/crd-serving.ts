@@ -1,5 +1,6 @@
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import type { ClusterObjects } from '../api/cluster-objects.ts';
+import type { Dependency } from '../cache/dependency.ts';
 import type { CachedObject, CacheEvent } from '../cache/types.ts';
 import { builtIn, type Controller, type ControllerServices } from '../controller-runner/controller.ts';
 import { isTrue } from '../crd/conditions.ts';
@@ -13,6 +14,8 @@ import { isAvailable } from '../scheme/features.ts';
 import type { Json } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
 import { wordingOf } from '../scheme/value-rules.ts';
+
+type Origin = Pick<Dependency, 'resource' | 'cache'>;
 
 interface Served {
   /** The CRD from which the definitions were derived. */
@@ -41,20 +44,21 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
       if (crds === undefined) return async () => {};
       const cache = services.registry.cache(crds);
       await cache.ready();
+      const origin = { resource: crds, cache };
       const unsubscribe = cache.subscribe((events) => {
-        for (const event of events) follow(event);
+        for (const event of events) follow(event, origin);
       });
-      for (const crd of cache.listReadable()) serve(crd);
+      for (const crd of cache.listReadable()) serve(crd, origin);
       return async () => unsubscribe();
     },
   };
 
-  function follow({ type, object }: CacheEvent): void {
+  function follow({ type, object }: CacheEvent, origin: Origin): void {
     if (type === 'DELETED') withdraw(object.name);
-    else serve(object);
+    else serve(object, origin);
   }
 
-  function serve(cached: CachedObject): void {
+  function serve(cached: CachedObject, origin: Origin): void {
     const { name } = cached;
     const crd = cached.object() as CustomResourceDefinition;
     const before = served.get(name);
@@ -65,8 +69,10 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
         (crd.spec.versions ?? []).map(({ name: version }) => version),
       ]);
       const converter = before?.conversion === conversion ? before.converter : webhookConverter(crd, objects);
+      const holds = (): boolean => served.get(name)?.crd === crd;
+      const source = { ...origin, namespace: '', name, revision: 0, isContainer: true, holds };
       const definitions = definitionsOf(crd, converter, before && unchangedSchemas(crd, before))
-        .map((definition) => ({ ...definition, wording }))
+        .map((definition) => ({ ...definition, wording, source }))
         .filter(isFree)
         .filter(({ version }) => objects !== undefined || converter === undefined || mayBeStored(crd, version));
       served.set(name, { crd, definitions, conversion, converter });

@@ -57,8 +57,9 @@ export function namespaceDeletion(
       definitions.map((definition) => deleteContent(definition, namespace));
     const pods = await Promise.all(deleteAll(contentOf().filter(isPods)));
     if (pods.some(isLeft)) return pods;
+    const definitions = await definitionsCurrent();
     return Promise.all([
-      definitionsReadable(),
+      definitions,
       ...deleteAll(contentOf().filter((definition) => !isPods(definition))),
       ...aggregated.map((resource) => deleteRemoteContent(resource, namespace)),
     ]);
@@ -74,13 +75,13 @@ export function namespaceDeletion(
     return [...byPath.values()];
   }
 
-  /** The objects of a CRD that cannot be read are not served, but the namespace may hold some. */
-  async function definitionsReadable(): Promise<Remains> {
+  /** The namespace may hold objects of a CRD that this server has not received yet, or cannot read. */
+  async function definitionsCurrent(): Promise<Remains> {
     const resource = 'customresourcedefinitions.apiextensions.k8s.io';
     try {
       const crds = catalog.lookup('apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
       const cache = crds && registry.cache(crds);
-      await cache?.ready();
+      await cache?.waitFresh();
       cache?.checkReadable('');
       return { resource, objects: [], error: undefined };
     } catch (error) {

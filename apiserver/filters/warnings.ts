@@ -13,6 +13,15 @@ export class Warnings {
     if (clean !== '') this.#texts.add(clean);
   }
 
+  get count(): number {
+    return this.#texts.size;
+  }
+
+  /** Drops all but the first `count` warnings. */
+  truncate(count: number): void {
+    for (const text of [...this.#texts].slice(count)) this.#texts.delete(text);
+  }
+
   /** Returns the header values, truncating each if their total is too long. */
   headers(): readonly string[] {
     const texts = [...this.#texts];

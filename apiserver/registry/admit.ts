@@ -2,7 +2,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import type { AdmissionRequest } from '../admission/plugin.ts';
 import { assignOwn, type KubeObject } from '../scheme/json.ts';
-import type { NamespacePrecondition } from './namespace-precondition.ts';
+import type { Charge } from './charge.ts';
 import type { DeleteOptions } from './registry.ts';
 import { applyAllDefaults } from './stored-form.ts';
 import { type RegistryParts, subresourceOf, type WriteTarget } from './write-target.ts';
@@ -17,21 +17,14 @@ export interface AdmittedChange {
   readonly deletion?: DeleteOptions;
 }
 
-/** Reverts the side effects of admission for a write that does not happen. */
-export type Undo = () => Promise<void>;
-export const nothingToUndo: Undo = async () => undefined;
-
-/**
- * Runs the mutating plugins on an object of the resource. Returns the precondition that the write then has. Errors:
- * ApiError.
- */
+/** Runs the mutating plugins on an object of the resource. Errors: ApiError. */
 export async function admitMutation(
   { admission, clock }: RegistryParts,
   target: WriteTarget,
   change: AdmittedChange,
-): Promise<NamespacePrecondition | undefined> {
+): Promise<void> {
   const request = admissionRequest(clock, target, change);
-  if (request === undefined) return undefined;
+  if (request === undefined) return;
   await admission.mutate(request);
   const subresource = subresourceOf(target);
   if (subresource?.type === 'view' && change.object !== undefined && request.object !== undefined) {
@@ -43,7 +36,6 @@ export async function admitMutation(
   const mayBeChanged = target.subresource !== 'status' || request.reinvocation?.round !== 0;
   if (change.object !== undefined && mayBeChanged) applyAllDefaults(target.definition, change.object, target.options);
   if (request.pacer?.isDue()) await request.pacer.pause();
-  return request.namespacePrecondition;
 }
 
 /** Runs one phase of admission on the body of a POST on a subresource. Errors: ApiError. */
@@ -69,23 +61,15 @@ export async function admitConnection(
   await admission.validate(request);
 }
 
-/** Runs the validating plugins. Errors: ApiError. */
+/** Runs the validating plugins. Returns the charge that must be stored with the write. Errors: ApiError. */
 export async function admitValidation(
   { admission, clock }: Pick<RegistryParts, 'admission' | 'clock'>,
   target: WriteTarget,
   change: AdmittedChange,
-): Promise<Undo> {
+): Promise<Charge | undefined> {
   const request = admissionRequest(clock, target, change);
-  if (request === undefined) return nothingToUndo;
-  const steps: Undo[] = [];
-  const undo = async (): Promise<void> => {
-    for (const step of steps) await step();
-  };
-  await admission.validate({ ...request, undo: steps }).catch(async (error: unknown) => {
-    await undo();
-    throw error;
-  });
-  return undo;
+  if (request !== undefined) await admission.validate(request);
+  return request?.charge;
 }
 
 /** Returns undefined for a write by the server itself, which no plugin sees. */

@@ -17,6 +17,7 @@ import type { GroupResource } from '../errors.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { groupBy } from '../scheme/lists.ts';
+import { FetchPending } from '../scheme/pending-key.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
@@ -62,7 +63,7 @@ const placeOf = ({ storagePath, converter, version }: ResourceDefinition): strin
  */
 export class CachePool {
   readonly #store: ObjectStore;
-  readonly #catalog: Catalog;
+  readonly catalog: Catalog;
   readonly #clock: Clock;
   readonly #packing: PackingLimits | undefined;
   readonly #random: Random;
@@ -102,7 +103,7 @@ export class CachePool {
     readonly onUncached?: (resource: GroupResource) => void;
   }) {
     this.#store = options.store;
-    this.#catalog = options.catalog;
+    this.catalog = options.catalog;
     this.#clock = options.clock;
     this.#random = options.random;
     this.#packing = options.packing;
@@ -121,7 +122,7 @@ export class CachePool {
     this.#onUnreadable = options.onUnreadable;
     this.#onUncached = options.onUncached;
     this.#otherStoreOf = options.otherStoreOf;
-    this.#unsubscribe = this.#catalog.onChange(() => this.#dropChanged());
+    this.#unsubscribe = this.catalog.onChange(() => this.#dropChanged());
   }
 
   /** Returns the store that holds a resource and feeds its cache. Revisions of two stores cannot be compared. */
@@ -157,6 +158,20 @@ export class CachePool {
   warm(definition: ResourceDefinition): ResourceCache | undefined {
     const cache = this.#find(definition, 'summaries')?.cache;
     return cache?.isSynchronized ? cache : undefined;
+  }
+
+  /**
+   * Returns the served form of a stored value. A server that lags could take a new field for one that its CRD no
+   * longer has, and a client would write the object back without it. A field is therefore pruned only once the CRD is as
+   * new as the object. Must be called inside `withConversions`. Errors: UnreadableValue.
+   */
+  servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
+    const { source } = storage;
+    if (source === undefined || revision <= source.cache.revision) return servedBytes(storage, value, revision);
+    return servedBytes(storage, value, revision, () => {
+      if (this.storeOf(source.resource) === this.storeOf(storage))
+        throw new FetchPending(source.cache.waitFor(revision, CACHE_LIMITS.freshTimeoutMs));
+    });
   }
 
   /** Returns a source for summaries that belong to no cache. */
@@ -230,7 +245,7 @@ export class CachePool {
     const served = definition.builtIn ? this.inVersion(definition, apiVersionOf(definition)) : undefined;
     const cached = this.cachedAs(served?.builtIn ? served : definition);
     const place = placeOf(definition);
-    const versions = this.#catalog.all().filter((one) => one.stored && placeOf(one) === place);
+    const versions = this.catalog.all().filter((one) => one.stored && placeOf(one) === place);
     const fields = selectableFields(versions);
     const writes = new OwnWrites(cached);
     const cache = this.#open(cached, { writes, fields, detail: detailToOpen(cached, wanted) });
@@ -300,7 +315,7 @@ export class CachePool {
       placeOf: (path) => parseObjectPath(storage, path),
       toServed: (value, revision, key) => {
         try {
-          return servedBytes(storage, store.reveal(groupResource(storage), key, value), revision);
+          return this.servedBytes(storage, store.reveal(groupResource(storage), key, value), revision);
         } catch (error) {
           if (error instanceof UnreadableValue) this.#onUnreadable?.(groupResource(storage));
           throw error;
@@ -325,7 +340,7 @@ export class CachePool {
     const isStorage = (other: ResourceDefinition): boolean =>
       other.group === group && other.version === version && other.plural === plural;
     return (
-      this.#catalog.lookup(group, version, plural) ??
+      this.catalog.lookup(group, version, plural) ??
       (builtIn ? KINDS.find(isStorage) : undefined) ?? { ...definition, group, version, schema }
     );
   }
@@ -333,16 +348,12 @@ export class CachePool {
   /** Returns the resource's definition in another version. */
   inVersion(definition: ResourceDefinition, apiVersion: string): ResourceDefinition | undefined {
     const slash = apiVersion.indexOf('/');
-    return this.#catalog.lookup(
-      apiVersion.slice(0, Math.max(slash, 0)),
-      apiVersion.slice(slash + 1),
-      definition.plural,
-    );
+    return this.catalog.lookup(apiVersion.slice(0, Math.max(slash, 0)), apiVersion.slice(slash + 1), definition.plural);
   }
 
   #dropChanged(): void {
     // Computed resources are not stored: `pods` of metrics.k8s.io is unrelated to that of the core group.
-    const stored = this.#catalog.all().filter((definition) => definition.stored);
+    const stored = this.catalog.all().filter((definition) => definition.stored);
     const served = groupBy(stored, placeOf);
     this.#drop((pooled, place) => !this.#hasShapeOf(pooled, served.get(place) ?? []));
   }

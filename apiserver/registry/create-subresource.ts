@@ -2,6 +2,7 @@ import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { admitSubresourceBody } from './admit.ts';
+import { confirm } from './commit.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { dropRepeatedOwners, takeNamespace } from './object-meta.ts';
 import { recordManagers } from './record-managers.ts';
@@ -39,6 +40,7 @@ export async function createSubresource(
   const parent = await (cached ? reads.decode(definition, cached) : registry.get(definition, namespace, name));
   subresource.prepare?.(object, parent);
   await admitSubresourceBody(parts, target, object, 'validate');
+  if (subresource.writesAsServer === true) await confirm(parts, target);
   const changeParent: Action['changeParent'] = async (change) => {
     const changed = (current: KubeObject = parent): KubeObject => change(current);
     const write = { ...options, subresource: subresource.name };

@@ -5,12 +5,12 @@ import { paced } from '../scheme/steps.ts';
 import { admitMutation, admitValidation } from './admit.ts';
 import { applyBoundedDefaults } from './bounded-defaults.ts';
 import { Claim } from './claim.ts';
+import { commit, confirmAndRead } from './commit.ts';
 import { countWrite } from './counted-write.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { writeFitting } from './fitting-write.ts';
 import { generateName } from './generate-name.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
-import { createInNamespace, type NamespacePrecondition } from './namespace-precondition.ts';
 import {
   copyObject,
   dropRepeatedOwners,
@@ -25,7 +25,7 @@ import {
 import { recordManagers } from './record-managers.ts';
 import { asRead, rememberWritten } from './stored-form.ts';
 import { validateNew } from './validation.ts';
-import { type AppliedWriteOptions, type RegistryParts, storeCallOf, type WriteTarget } from './write-target.ts';
+import type { AppliedWriteOptions, RegistryParts, WriteTarget } from './write-target.ts';
 
 /** Stores a new object. Errors: ApiError. */
 export async function createObject(
@@ -46,15 +46,15 @@ export async function createObject(
   dropRepeatedOwners(object, options.context, 'before admission');
   if (pacer.isDue()) await pacer.pause();
   await recordManagers(parts, target, object, undefined);
-  const precondition = await admitMutation(parts, target, { operation: 'CREATE', object });
+  await admitMutation(parts, target, { operation: 'CREATE', object });
   dropRepeatedOwners(object, options.context, 'after admission');
   if (pacer.isDue()) await pacer.pause();
   if (!definition.stored) return answerUnstored(parts, target, object);
   const prefix = metaOf(object).generateName ?? '';
   const created =
     nameOf(object) === '' && prefix !== ''
-      ? await createWithGeneratedName(parts, target, { object, prefix }, precondition)
-      : await tryCreate(parts, target, object, precondition);
+      ? await createWithGeneratedName(parts, target, { object, prefix })
+      : await tryCreate(parts, target, object);
   if (created === undefined) throw alreadyExists(groupResource(definition), nameOf(object));
   return asRead(definition, parts.caches.storageOf(definition), created);
 }
@@ -64,29 +64,23 @@ async function createWithGeneratedName(
   parts: RegistryParts,
   target: WriteTarget,
   { object, prefix }: { readonly object: KubeObject; readonly prefix: string },
-  precondition: NamespacePrecondition | undefined,
 ): Promise<KubeObject> {
   const { reserve } = target.definition.strategy;
   for (let attempt = 1; ; attempt++) {
     // Each attempt fills in the fields again, except for the allocations of the first attempt.
     const named = reserve === undefined ? object : copyObject(object);
     metaOf(named).name = generateName(prefix, parts.random);
-    const created = await tryCreate(parts, target, named, precondition);
+    const created = await tryCreate(parts, target, named);
     if (created !== undefined) return created;
     if (attempt === REGISTRY_LIMITS.generateNameAttempts) throw noUniqueName(target.definition, nameOf(named));
   }
 }
 
 /** Returns undefined if the name is taken. */
-function tryCreate(
-  parts: RegistryParts,
-  target: WriteTarget,
-  object: KubeObject,
-  precondition: NamespacePrecondition | undefined,
-): Promise<KubeObject | undefined> {
+function tryCreate(parts: RegistryParts, target: WriteTarget, object: KubeObject): Promise<KubeObject | undefined> {
   const claim = new Claim(target.definition.strategy, target.options);
   return claim.during(
-    () => writeNew(parts, target, object, { claim, precondition }),
+    () => writeNew(parts, target, object, claim),
     (created) => created !== undefined,
   );
 }
@@ -95,7 +89,7 @@ async function writeNew(
   parts: RegistryParts,
   target: WriteTarget,
   object: KubeObject,
-  { claim, precondition }: { readonly claim: Claim; readonly precondition: NamespacePrecondition | undefined },
+  claim: Claim,
 ): Promise<KubeObject | undefined> {
   const { definition, options } = target;
   const { strategy } = definition;
@@ -107,31 +101,23 @@ async function writeNew(
   await paced(validateNew(definition, object), pacer, options.context?.signal);
   for (const text of strategy.warnings?.(object, undefined) ?? []) options.context?.warn(text);
   if (pacer.isDue()) await pacer.pause();
-  const undo = await admitValidation(parts, target, { operation: 'CREATE', object });
+  const charge = await admitValidation(parts, target, { operation: 'CREATE', object });
   const key = parts.reads.keyOf(definition, target.namespace, nameOf(object));
   if (options.dryRun === true) {
-    const { value } = await parts.caches.storeOf(target.definition).get(key, storeCallOf(target));
-    return value === undefined ? object : undefined;
+    const existing = await confirmAndRead(parts, { ...target, name: nameOf(object) });
+    return existing === undefined ? object : undefined;
   }
   prepareForFirstWrite(object);
-  const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
   const { result, bytes } = await writeFitting(
     { ...target, storage: parts.caches.storageOf(definition) },
     object,
     (value) =>
       countWrite(parts, target, { after: value }, () => {
         parts.caches.expect(definition, key, value, object);
-        return createInNamespace(parts.caches, { key, value, ttlSeconds, precondition }, storeCallOf(target));
+        return commit(parts, target, { key, expected: 0, next: { object, value }, charge });
       }),
-  ).catch(async (error: unknown) => {
-    // After a store failure, it is unknown whether the object exists.
-    if (error instanceof ApiError && error.code < 500) await undo();
-    throw error;
-  });
-  if (!result.done) {
-    await undo();
-    return undefined;
-  }
+  );
+  if (!result.done) return undefined;
   metaOf(object).resourceVersion = String(result.revision);
   rememberWritten(definition, object, bytes, result.revision);
   return object;

@@ -1,3 +1,4 @@
+import type { Dependency } from '../cache/dependency.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Availability, Features } from '../scheme/features.ts';
@@ -240,6 +241,8 @@ export interface ResourceDefinition {
    * discovery lists, which are fewer than those allowed.
    */
   readonly terminating?: boolean;
+  /** The state of the CRD from which a served definition was derived. */
+  readonly source?: Dependency;
   /** The text of the Warning header, if this version is deprecated. */
   readonly deprecationWarning?: string;
   /** Whether strategic merge patches are accepted, as for built-in kinds. */

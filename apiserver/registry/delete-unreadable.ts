@@ -2,6 +2,7 @@ import { conflict, notFound } from '../errors.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
 import type { StoredValue } from '../store/object-store.ts';
 import { UnreadableValue } from '../store/unreadable.ts';
+import { commit } from './commit.ts';
 import { countWrite } from './counted-write.ts';
 import { groupResource, staleConflict } from './object-meta.ts';
 import { decodeStored } from './stored-form.ts';
@@ -27,7 +28,7 @@ export async function deleteUnreadable(parts: RegistryParts, target: WriteTarget
   }
   if (options.dryRun === true) return;
   const { done } = await countWrite(parts, target, { before: stored }, () =>
-    store.delete(key, stored.revision, storeCallOf(target)),
+    commit(parts, target, { key, expected: stored.revision, old: { metadata: { name } } }),
   );
   if (!done) throw staleConflict(definition, name);
 }

@@ -1,3 +1,4 @@
+import { Cancellation } from '../../base/cancel.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { ApiError, notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
@@ -5,20 +6,14 @@ import { withConversions } from '../scheme/remote-conversion.ts';
 import type { StoredValue, WriteResult } from '../store/object-store.ts';
 import { isStoreFull } from '../store/store-failure.ts';
 import { admitMutation, admitValidation } from './admit.ts';
+import { commit, confirm } from './commit.ts';
 import { countWrite } from './counted-write.ts';
 import { checkDeletePreconditions, planDeletion, validateDeleteOptions } from './deletion.ts';
 import { groupResource, metaOf } from './object-meta.ts';
 import type { DeleteOptions } from './registry.ts';
 import { lossOnRewrite } from './rewrite.ts';
 import { bytesForStore } from './stored-form.ts';
-import {
-  type Attempt,
-  type RegistryParts,
-  readStored,
-  storeCallOf,
-  untilDone,
-  type WriteTarget,
-} from './write-target.ts';
+import { type Attempt, type RegistryParts, readStored, untilDone, type WriteTarget } from './write-target.ts';
 
 /** `gone` is true if the object was removed immediately. Otherwise it stays with a deletionTimestamp. */
 export interface Deleted {
@@ -66,8 +61,8 @@ async function tryDelete(
   const isMarked = !gone || step.isMarked;
   const loss = isMarked ? lossOnRewrite(definition, object, base) : undefined;
   if (loss !== undefined && !gone) throw loss;
-  if (options.dryRun === true) return { done: true, object, gone };
-  const deletion: Deletion = { parts, target, stored, object };
+  if (options.dryRun === true) return confirm(parts, target).then(() => ({ done: true, object, gone }));
+  const deletion: Deletion = { parts, target, stored, old, object };
   if (gone) return isMarked && loss === undefined ? markAndRemove(deletion) : remove(deletion);
   const result = await mark(deletion);
   return result.done ? { done: true, object, gone } : result;
@@ -78,31 +73,28 @@ interface Deletion {
   readonly parts: RegistryParts;
   readonly target: WriteTarget;
   readonly stored: StoredValue;
+  readonly old: KubeObject;
   readonly object: KubeObject;
 }
 
 /** Stores the object, and gives it its new resourceVersion. */
-async function mark({ parts, target, stored, object }: Deletion): Promise<WriteResult> {
+async function mark({ parts, target, stored, old, object }: Deletion): Promise<WriteResult> {
   const { definition, namespace, name } = target;
   const key = parts.reads.keyOf(definition, namespace, name);
-  const ttlSeconds = definition.strategy.ttlSeconds?.(object) ?? 0;
-  const bytes = await withConversions(() => bytesForStore(definition, object));
+  const value = await withConversions(() => bytesForStore(definition, object));
   // The mark of a deletion counts as no growth, so that it is never rejected.
   const result = await countWrite(parts, target, { before: stored, after: stored.value }, () =>
-    parts.caches.storeOf(definition).update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target)),
+    commit(parts, target, { key, expected: stored.revision, old, next: { object, value } }),
   );
   if (result.done) metaOf(object).resourceVersion = String(result.revision);
   return result;
 }
 
-async function remove(
-  { parts, target, stored, object }: Deletion,
-  call = storeCallOf(target),
-): Promise<Attempt<Deleted>> {
+async function remove({ parts, target, stored, old, object }: Deletion): Promise<Attempt<Deleted>> {
   const { definition, namespace, name } = target;
   const key = parts.reads.keyOf(definition, namespace, name);
   const result = await countWrite(parts, target, { before: stored }, () =>
-    parts.caches.storeOf(definition).delete(key, stored.revision, call),
+    commit(parts, target, { key, expected: stored.revision, old }),
   );
   if (!result.done) return result;
   await definition.strategy.released?.(object);
@@ -121,9 +113,14 @@ async function markAndRemove(deletion: Deletion): Promise<Attempt<Deleted>> {
   });
   if (marked === undefined) return remove(deletion);
   if (!marked.done) return marked;
-  // A client that disconnects now must not leave the object behind.
-  const call = { ...storeCallOf(target), signal: undefined };
-  const result = await remove({ ...deletion, stored: { ...stored, revision: marked.revision } }, call);
+  // Neither a client that disconnects now nor a new policy may leave the object behind.
+  const { context } = target.options;
+  const detached = context && { context: { ...context, signal: new Cancellation(), dependencies: undefined } };
+  const result = await remove({
+    ...deletion,
+    target: { ...target, options: { ...target.options, ...detached } },
+    stored: { ...stored, revision: marked.revision },
+  });
   if (result.done) return result;
   // Whoever saw the mark may have removed the object, and even created its successor.
   const current = result.current && (await parts.reads.decodeForWrite(target.definition, result.current)).object;

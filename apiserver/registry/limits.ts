@@ -8,6 +8,20 @@ export const REGISTRY_LIMITS = {
   generateNameBase: 58,
   /** Maximum number of attempts for a creation, or a controller's edit, that loses to concurrent writers. */
   updateAttempts: 20,
+  /** After this many attempts, a write verifies only its namespace, its CRD and its quotas. */
+  verifiedAttempts: 3,
+  /** Dependencies without a marker that one write compares. etcd allows 128 compares by default. */
+  comparedObjects: 16,
+  /** The transactions that are sent together for the quotas of one namespace: at first, and at most. */
+  firstQuotaRound: 16,
+  quotaRound: 128,
+  /** How long a write waits for its turn at the quotas. Source: apiserver admission/plugin/resourcequota. */
+  quotaWaitMs: 10_000,
+  /** How long it waits for the controller to count a new quota, and how often it looks. */
+  quotaCountMs: 5_000,
+  quotaPollMs: 5,
+  /** The quotas that are remembered until a watch cache has them. */
+  knownQuotaBytes: 4 * 1024 * 1024,
   /** How long an update or deletion that loses to concurrent writers is repeated, before it fails with 504. */
   contendedWriteMs: 60_000,
   /** How long such a write keeps the next one for the same object waiting. */

@@ -11,9 +11,10 @@ import type { ObjectStore, StoredValue } from '../store/object-store.ts';
 import { UnreadableValue, unreadableObject } from '../store/unreadable.ts';
 import type { CachePool } from './cache-pool.ts';
 import type { ResourceDefinition } from './definition.ts';
+import { checkCached } from './dependencies.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { groupResource } from './object-meta.ts';
-import { decodeStored, servedBytes } from './stored-form.ts';
+import { decodeStored } from './stored-form.ts';
 import type { StoredObject } from './stored-object.ts';
 
 export interface ObjectPage {
@@ -74,9 +75,11 @@ export class ObjectReads {
     const call = { resource: groupResource(definition), signal };
     const { value } = await this.#caches.storeOf(definition).get(this.keyOf(definition, namespace, name), call);
     if (value === undefined) throw notFound(groupResource(definition), name);
+    const cached = this.#caches.cachedAs(definition);
     const bytes = await withConversions(() =>
-      readable(value.key, () => servedBytes(this.#caches.cachedAs(definition), value.value, value.revision)),
+      readable(value.key, () => this.#caches.servedBytes(cached, value.value, value.revision)),
     );
+    checkCached(definition.source ? [definition.source] : []);
     return new Entry({ namespace, name }, value.revision, bytes);
   }
 
@@ -121,10 +124,11 @@ export class ObjectReads {
       return new Entry(
         place,
         written,
-        readable(key, () => servedBytes(cached, value, written)),
+        readable(key, () => this.#caches.servedBytes(cached, value, written)),
       );
     };
     const objects = await eachWithConversions(page.items, entryOf, pacer);
+    checkCached(definition.source ? [definition.source] : []);
     const last = page.items.at(-1)?.key.slice(prefix.length);
     const next = page.more && last !== undefined ? `${last}\0` : undefined;
     return { objects, revision: page.revision, next, remaining: page.count - page.items.length };

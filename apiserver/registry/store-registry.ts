@@ -1,24 +1,28 @@
 import type { ManagedKind } from '../apply/managed-kind.ts';
+import type { Dependencies } from '../cache/dependency.ts';
 import type { Detail, ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { admitConnection } from './admit.ts';
+import { confirm } from './commit.ts';
 import { createObject } from './create.ts';
 import { createSubresource, type Parent } from './create-subresource.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { type Deleted, deleteObject } from './delete.ts';
 import { deleteUnreadable } from './delete-unreadable.ts';
+import { type RepeatedRequest, repeatIfOutdated } from './dependencies.ts';
 import { groupResource } from './object-meta.ts';
 import { ObjectReads } from './object-reads.ts';
+import { QuotaWriter } from './quota-writer.ts';
 import type { DeleteOptions, Registry, WriteOptions } from './registry.ts';
 import type { ActionSubresource, Subresource } from './subresource.ts';
 import { type Change, type UpdateOptions, updateObject } from './update.ts';
 import { WriteQueue } from './write-queue.ts';
 import { type AppliedWriteOptions, managedKindOf, type RegistryParts, type WriteTarget } from './write-target.ts';
 
-export interface StoreRegistryOptions extends Omit<RegistryParts, 'reads' | 'queue'> {
+export interface StoreRegistryOptions extends Omit<RegistryParts, 'reads' | 'queue' | 'quotas'> {
   readonly store: ObjectStore;
 }
 
@@ -30,7 +34,8 @@ export class StoreRegistry implements Registry {
 
   constructor(options: StoreRegistryOptions) {
     this.reads = new ObjectReads(options.store, options.caches);
-    this.#parts = { ...options, reads: this.reads, queue: new WriteQueue(options.clock) };
+    const quotas = new QuotaWriter({ ...options, reads: this.reads });
+    this.#parts = { ...options, reads: this.reads, queue: new WriteQueue(options.clock), quotas };
   }
 
   cache(definition: ResourceDefinition, detail?: Detail): ResourceCache {
@@ -77,6 +82,11 @@ export class StoreRegistry implements Registry {
     return deleteObject(this.#parts, { definition, namespace, name }, options);
   }
 
+  /** Runs a request, and repeats it if something that it has read has changed. Errors: ApiError. */
+  repeatIfOutdated<T>(request: RepeatedRequest, attempt: (dependencies: Dependencies) => Promise<T>): Promise<T> {
+    return repeatIfOutdated(this.#parts.caches, request, attempt);
+  }
+
   /** Removes a value that cannot be read. Errors: ApiError; 409 if it can. */
   deleteUnreadable(
     definition: ResourceDefinition,
@@ -98,8 +108,9 @@ export class StoreRegistry implements Registry {
   }
 
   /** Runs admission on the options of a CONNECT, which plugins may change. Errors: ApiError. */
-  admitConnection(target: WriteTarget, options: KubeObject): Promise<void> {
-    return admitConnection(this.#parts, target, options);
+  async admitConnection(target: WriteTarget, options: KubeObject): Promise<void> {
+    await admitConnection(this.#parts, target, options);
+    await confirm(this.#parts, target);
   }
 
   /** Returns the field management rules of a resource. */

@@ -35,13 +35,19 @@ const cachedApiVersion = (definition: ResourceDefinition): string =>
 /**
  * Converts stored bytes to served bytes in the storage version. A built-in object in Keelson's own form is only
  * spliced, unless it may be incomplete. A custom resource is pruned and defaulted again, because its schema may have
- * changed since it was written. `storage` is the definition of the storage version. Errors: UnreadableValue.
+ * changed since it was written. `storage` is the definition of the storage version. `onPruned` is called if the object
+ * loses a field. Errors: UnreadableValue.
  */
-export function servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
+export function servedBytes(
+  storage: ResourceDefinition,
+  value: Buffer,
+  revision: number,
+  onPruned?: () => void,
+): Buffer {
   const { completeStored, hasNewDefaults } = storage.strategy;
   if (completeStored === undefined && !hasNewDefaults && isCurrentForm(storage, value))
     return spliceResourceVersion(value, revision);
-  const { object, unknown } = readInVersion(storage, storage, { value });
+  const { object, unknown } = readInVersion(storage, storage, { value }, onPruned);
   const served = spliceResourceVersion(encodeStored(object), revision);
   if (unknown.length > 0) markPartial(served);
   return served;
@@ -58,21 +64,23 @@ function readInVersion(
   definition: ResourceDefinition,
   storage: ResourceDefinition,
   { value, isOwn, isCached }: Encoded,
+  onPruned?: () => void,
 ): StoredObject {
   const { object: stored, unknown } = isOwn ? readOwnObject(storage, value) : readStoredObject(storage, value);
   const { builtIn, versionSchemas } = definition;
   const schema = versionSchemas === undefined ? storage.schema : versionSchemas.get(stored.apiVersion ?? '');
-  if (!builtIn && !isCached && schema !== undefined) refreshCustom(stored, schema);
+  if (!builtIn && !isCached && schema !== undefined) refreshCustom(stored, schema, onPruned);
   if (!builtIn && stored.apiVersion === apiVersionOf(definition)) return { object: stored, unknown };
   const object = toVersion(definition, stored, apiVersionOf(definition));
   // A version that the CRD no longer lists has no schema that would allow pruning its fields.
   const pruned = schema === undefined ? prune(object, definition.schema) : [];
+  if (pruned.length > 0) onPruned?.();
   return { object: present(definition, object), unknown: pruned.length === 0 ? unknown : [...unknown, ...pruned] };
 }
 
 /** Brings a custom resource up to the present schema of the version in which it is stored. Mutates and returns it. */
-function refreshCustom(object: KubeObject, schema: Schema): KubeObject {
-  prune(object, schema);
+function refreshCustom(object: KubeObject, schema: Schema, onPruned?: () => void): KubeObject {
+  if (prune(object, schema).length > 0) onPruned?.();
   applySchemaDefaults(object, { schema, builtIn: false });
   repairEmbedded(object, schema);
   return object;

@@ -61,6 +61,8 @@ export interface ActionSubresource extends Named {
   readonly returnsBody?: boolean;
   /** The result depends only on `changeParent`, so a cached parent serves, which saves a round trip between members. */
   readonly acceptsStaleParent?: boolean;
+  /** `create` writes through `cluster`, which verifies nothing that admission has read. That is done before it. */
+  readonly writesAsServer?: boolean;
   /** Fills in the defaults that are part of decoding the body. */
   readonly defaults?: (body: KubeObject) => void;
   /** Checks the body and fills in its defaults, between mutating and validating admission. Errors: ApiError. */

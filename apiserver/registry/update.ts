@@ -4,13 +4,16 @@ import type { KubeObject } from '../scheme/json.ts';
 import { inheritRawTexts } from '../scheme/raw-extension.ts';
 import { paced } from '../scheme/steps.ts';
 import type { StoredValue } from '../store/object-store.ts';
-import { admitMutation, admitValidation, nothingToUndo, type Undo } from './admit.ts';
+import { admitMutation, admitValidation } from './admit.ts';
 import { applyBoundedDefaults } from './bounded-defaults.ts';
+import type { Charge } from './charge.ts';
 import { Claim } from './claim.ts';
+import { commit, confirm, confirmAndRead } from './commit.ts';
 import { countWrite } from './counted-write.ts';
 import { createObject } from './create.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { goesWithUpdate } from './deletion.ts';
+import { isOutdated } from './dependencies.ts';
 import { writeFitting } from './fitting-write.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { isUnchanged } from './managed-fields.ts';
@@ -36,7 +39,6 @@ import {
   type AppliedWriteOptions,
   type RegistryParts,
   readStored,
-  storeCallOf,
   subresourceOf,
   untilDone,
   type WriteAttempt,
@@ -86,7 +88,7 @@ async function tryCached(
     return await tryUpdate(parts, target, cached, change);
   } catch (error) {
     // The store may have written the object; the outcome is unknown.
-    if (error instanceof ApiError && error.code >= 500) throw error;
+    if (error instanceof ApiError && (error.code >= 500 || isOutdated(error))) throw error;
     const current = await readStored(parts, target);
     if (current?.revision === cached.revision) throw error;
     return { done: false, current };
@@ -153,37 +155,30 @@ async function writeChanged(
     isPatch: options.context?.info.verb === 'patch' && target.subresource !== 'scale',
   });
   metaOf(next).resourceVersion = String(stored.revision);
-  const undo = await prepareUpdate(parts, target, { next, old, claim, pacer });
+  const charge = await prepareUpdate(parts, target, { next, old, claim, pacer });
   const isRemoved = goesWithUpdate(definition, next, old);
   inheritRawTexts(next, old, definition.schema);
   const loss = isRemoved ? undefined : lossOnRewrite(definition, next, base);
   if (options.dryRun === true && loss !== undefined && !isUnchanged(next, old)) throw loss;
-  if (options.dryRun === true) return { done: true, object: next };
+  if (options.dryRun === true) return confirm(parts, target).then(() => ({ done: true, object: next }));
   if (metaOf(next).selfLink !== undefined) delete metaOf(next).selfLink;
   // Nothing changed: no write, no event, the same resourceVersion. Controllers rely on it to converge.
   if (!isRemoved && isUnchanged(next, old)) {
-    const current = stored.isCached === true ? await readStored(parts, target) : stored;
+    const current = await confirmAndRead(parts, target);
     const isNewest = current?.revision === stored.revision;
-    if (isNewest && !isOutdated(parts, target, current)) return { done: true, object: next };
-    if (!isNewest) {
-      await undo();
-      return { done: false, current };
-    }
+    if (isNewest && !needsRewrite(parts, target, current)) return { done: true, object: next };
+    if (!isNewest) return { done: false, current };
   }
   if (pacer.isDue()) await pacer.pause();
+  const expected = stored.revision;
   if (isRemoved) {
     const result = await countWrite(parts, target, { before: stored }, () =>
-      parts.caches.storeOf(definition).delete(key, stored.revision, storeCallOf(target)),
+      commit(parts, target, { key, expected, old }),
     );
     if (result.done) await strategy.released?.(next);
-    else await undo();
     return result.done ? { done: true, object: next } : result;
   }
-  if (loss !== undefined) {
-    await undo();
-    throw loss;
-  }
-  const ttlSeconds = strategy.ttlSeconds?.(next) ?? 0;
+  if (loss !== undefined) throw loss;
   const isTerminating = metaOf(old).deletionTimestamp !== undefined;
   const { result, bytes } = await writeFitting(
     { ...target, storage: parts.caches.storageOf(definition) },
@@ -191,13 +186,10 @@ async function writeChanged(
     (value) =>
       countWrite(parts, target, { before: stored, after: value, isTerminating }, () => {
         parts.caches.expect(definition, key, value, next);
-        return parts.caches.storeOf(definition).update(key, value, stored.revision, ttlSeconds, storeCallOf(target));
+        return commit(parts, target, { key, expected, old, next: { object: next, value }, charge });
       }),
   );
-  if (!result.done) {
-    await undo();
-    return result;
-  }
+  if (!result.done) return result;
   metaOf(next).resourceVersion = String(result.revision);
   rememberWritten(definition, next, bytes, result.revision);
   strategy.updated?.(next, old);
@@ -205,7 +197,7 @@ async function writeChanged(
 }
 
 /** Reports whether an update must write a value again although the object is unchanged. */
-function isOutdated({ caches }: RegistryParts, { definition, options }: WriteTarget, stored: StoredValue): boolean {
+function needsRewrite({ caches }: RegistryParts, { definition, options }: WriteTarget, stored: StoredValue): boolean {
   if (stored.isStale || !isInStorageVersion(definition, stored.value)) return true;
   return (
     options.isMigration === true && definition.builtIn && !isCurrentForm(caches.storageOf(definition), stored.value)
@@ -235,11 +227,11 @@ async function prepareUpdate(
     claim,
     pacer,
   }: { readonly next: KubeObject; readonly old: KubeObject; readonly claim: Claim; readonly pacer: Pacer },
-): Promise<Undo> {
+): Promise<Charge | undefined> {
   const { definition, options } = target;
   const subresource = subresourceOf(target);
   // The request body was already admitted; the server itself derives the change to the parent.
-  if (subresource?.type === 'action' || subresource?.type === 'connect') return nothingToUndo;
+  if (subresource?.type === 'action' || subresource?.type === 'connect') return undefined;
   applyBoundedDefaults(target, next, old);
   if (pacer.isDue()) await pacer.pause();
   // kube-apiserver looks for repeated owners in a patched object only after admission.

@@ -11,6 +11,7 @@ import type { ResourceDefinition } from './definition.ts';
 import { managedKind } from './managed-fields.ts';
 import { groupResource } from './object-meta.ts';
 import type { ObjectReads } from './object-reads.ts';
+import type { QuotaWriter } from './quota-writer.ts';
 import type { WriteOptions } from './registry.ts';
 import type { Subresource } from './subresource.ts';
 import type { WriteQueue } from './write-queue.ts';
@@ -19,6 +20,7 @@ import type { WriteQueue } from './write-queue.ts';
 export interface RegistryParts {
   readonly reads: ObjectReads;
   readonly queue: WriteQueue;
+  readonly quotas: QuotaWriter;
   readonly caches: CachePool;
   readonly admission: Admission;
   readonly clock: Clock;

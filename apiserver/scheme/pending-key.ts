@@ -1,12 +1,12 @@
 /**
- * Thrown by synchronous code that needs an encryption key which is being fetched. It is not a failure: `withKeys` and
- * `eachWithConversions` wait for the fetch and repeat the call, which then finds the key or the reason for its absence.
+ * Thrown by synchronous code that needs something which is being fetched: an encryption key, or a newer CRD. It is not a
+ * failure. `withKeys`, `withConversions` and `eachWithConversions` wait for the fetch and repeat the call.
  */
-export class KeyPending extends Error {
-  override readonly name = 'KeyPending';
+export class FetchPending extends Error {
+  override readonly name = 'FetchPending';
   readonly fetched: Promise<unknown>;
   constructor(fetched: Promise<unknown>) {
-    super('an encryption key was requested outside of withKeys');
+    super('a fetch was requested outside of withKeys');
     this.fetched = fetched;
   }
 }
@@ -17,7 +17,7 @@ export async function withKeys<T>(work: () => T): Promise<T> {
     try {
       return work();
     } catch (error) {
-      if (!(error instanceof KeyPending)) throw error;
+      if (!(error instanceof FetchPending)) throw error;
       await error.fetched;
     }
   }

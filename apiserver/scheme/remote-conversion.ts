@@ -3,7 +3,7 @@ import { internalError } from '../errors.ts';
 import { copyJson } from './defaults.ts';
 import { writeJson } from './exact-json.ts';
 import type { KubeObject } from './json.ts';
-import { KeyPending, withKeys } from './pending-key.ts';
+import { FetchPending, withKeys } from './pending-key.ts';
 import { eachStepIn, paced, type Steps } from './steps.ts';
 
 /**
@@ -58,7 +58,8 @@ export async function withConversions<T>(work: () => T): Promise<T> {
   try {
     return runWith(undefined, work);
   } catch (error) {
-    if (!(error instanceof ConversionPending)) throw error;
+    if (error instanceof FetchPending) await error.fetched;
+    else if (!(error instanceof ConversionPending)) throw error;
   }
   const [result] = await eachWithConversions([undefined], work);
   return result as T;
@@ -108,7 +109,7 @@ export async function eachWithConversions<I, T>(
         try {
           results[index] = attempt();
         } catch (error) {
-          if (!(error instanceof KeyPending)) throw error;
+          if (!(error instanceof FetchPending)) throw error;
           await error.fetched;
           results[index] = await withKeys(attempt);
         }

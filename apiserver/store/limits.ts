@@ -2,6 +2,8 @@
 export const STORE_LIMITS = {
   /** The timeout of a read or write. After a timeout, a write's outcome is unknown. */
   callTimeoutMs: 30_000,
+  /** The timeout of the read that confirms a rejection, which stands without it. */
+  briefTimeoutMs: 3_000,
   /** How long a write is retried after a failover interrupted it, and the first pause, which doubles. */
   settleMs: 5_000,
   settlePauseMs: 25,

@@ -3,18 +3,20 @@ import type { CancelSignal } from '../../base/cancel.ts';
 import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock, Job } from '../../io/interfaces.ts';
 import {
-  CompareResult,
-  CompareTarget,
+  type Compare,
   decodeKeyValue,
   EMPTY_PUT_REQUEST,
   type KeyValue,
+  type PutRequest,
   type RangeResponse,
+  type RequestOp,
   type TxnRequest,
   type TxnResponse,
 } from '../../proto/gen/etcd.ts';
 import { type GroupResource, internalError } from '../errors.ts';
 import { withKeys } from '../scheme/pending-key.ts';
 import { eachWithConversions } from '../scheme/remote-conversion.ts';
+import { type Additions, isAt, NO_ADDITIONS } from './compares.ts';
 import { type TransformerOf, unencrypted } from './encryption/encryption.ts';
 import { KeyUnavailable, TransformError, type ValueTransformer } from './encryption/transformer.ts';
 import { checkLeader, type LeaderFence } from './leader-fence.ts';
@@ -22,7 +24,7 @@ import { LeasePool } from './lease-pool.ts';
 import { STORE_LIMITS } from './limits.ts';
 import { rangeOf } from './range-request.ts';
 import { RevisionTimes } from './revision-times.ts';
-import { type Attempt, storeFailure } from './store-failure.ts';
+import { type Attempt, isStoreFull, storeFailure } from './store-failure.ts';
 import { type ConditionalWrite, writeThroughFailover } from './write-retry.ts';
 
 /** One value and the revision that wrote it, which is its resourceVersion. */
@@ -66,6 +68,10 @@ export interface StoreCall {
   readonly leader?: LeaderFence | undefined;
   /** The requests of several users wait for the result, so it must not wait for a time slice of the first. */
   readonly isShared?: boolean;
+  /** A read that is not worth a long wait. */
+  readonly isBrief?: boolean;
+  /** Further parts of a write's transaction. If one of these conditions fails, `current` is the expected value. */
+  readonly additions?: Additions;
 }
 
 /** Called for each request to the store. */
@@ -157,15 +163,22 @@ export class ObjectStore {
     });
   }
 
-  /** Writes a key that must not exist, while another one is `unchanged`. */
-  create(
-    key: string,
-    value: Buffer,
-    ttlSeconds: number,
+  /** Evaluates conditions linearizably, and reads a key at the same revision. */
+  async check(
+    compare: readonly Compare[],
     call: StoreCall,
-    unchanged?: { readonly key: string; readonly revision: number },
-  ): Promise<WriteResult> {
-    return this.#put('create', key, value, { expected: 0, ttlSeconds, unchanged }, call);
+    key?: string,
+  ): Promise<{ readonly holds: boolean; readonly value: StoredValue | undefined }> {
+    const read = key === undefined ? [] : [readOf(key)];
+    const response = await this.#guard('get', false, call, (o) =>
+      this.kv.txn({ compare: [...compare], success: read, failure: read }, { ...o, ...ONE_KEY }),
+    );
+    return { holds: response.succeeded, value: await this.#storedValue(rangeAt(response, 0) ?? [], call) };
+  }
+
+  /** Writes a key that must not exist. */
+  create(key: string, value: Buffer, ttlSeconds: number, call: StoreCall): Promise<WriteResult> {
+    return this.#put('create', key, value, { expected: 0, ttlSeconds }, call);
   }
 
   /** Writes a key that must still be at `expected`. */
@@ -173,36 +186,44 @@ export class ObjectStore {
     return this.#put('update', key, value, { expected, ttlSeconds }, call);
   }
 
-  /** Writes several keys at one revision, while others are `unchanged`. Returns false if a condition fails. */
-  async putAll(puts: readonly ConditionalPut[], unchanged: ReadonlyMap<string, number>): Promise<boolean> {
-    const encrypted = puts.map(({ key, value, resource }) =>
-      this.#transform(resource, (one) => ({ ...EMPTY_PUT_REQUEST, key, value: one.toStorage(value, key) })),
-    );
-    const request: TxnRequest = {
-      compare: [
-        ...puts.map(({ key, expected }) => isAt(key, expected)),
-        ...[...unchanged].map((pair) => isAt(...pair)),
-      ],
-      success: (await Promise.all(encrypted)).map((requestPut) => ({ request: { case: 'requestPut', requestPut } })),
-      failure: [],
-    };
-    const call = { resource: puts[0]?.resource ?? { group: '', resource: '' } };
-    return (await this.#guard('create', true, call, (o) => this.kv.txn(request, o))).succeeded;
+  /** Returns the put that stores a value, encrypted if its resource is. */
+  putOf(key: string, value: Buffer, resource: GroupResource): Promise<PutRequest> {
+    return this.#transform(resource, (one) => ({ ...EMPTY_PUT_REQUEST, key, value: one.toStorage(value, key) }));
   }
 
-  delete(key: string, expected: number, call: StoreCall): Promise<WriteResult> {
+  /** Runs a transaction that has no key of its own. It is not sent again after a failover. */
+  async apply({ compares, puts }: Additions, call: StoreCall): Promise<WriteResult> {
+    const request: TxnRequest = { compare: [...compares], success: puts.map(operationOf), failure: [] };
+    const response = await this.#guard('update', true, call, (o) => this.kv.txn(request, o));
+    return response.succeeded ? { done: true, revision: revisionOf(response) } : { done: false, current: undefined };
+  }
+
+  /** Writes several keys at one revision. Returns false if a condition fails. */
+  async putAll(puts: readonly ConditionalPut[], additions: Additions): Promise<boolean> {
+    const own = await Promise.all(puts.map(({ key, value, resource }) => this.putOf(key, value, resource)));
+    const compares = [...puts.map(({ key, expected }) => isAt(key, expected)), ...additions.compares];
+    const call = { resource: puts[0]?.resource ?? { group: '', resource: '' } };
+    return (await this.apply({ compares, puts: [...own, ...additions.puts] }, call)).done;
+  }
+
+  async delete(key: string, expected: number, call: StoreCall): Promise<WriteResult> {
+    const { compares, puts } = call.additions ?? NO_ADDITIONS;
+    const requestDeleteRange = { key, rangeEnd: '', prevKv: false };
     const request: TxnRequest = {
-      compare: [isAt(key, expected)],
-      success: [{ request: { case: 'requestDeleteRange', requestDeleteRange: { key, rangeEnd: '', prevKv: false } } }],
-      failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
+      compare: [isAt(key, expected), ...compares],
+      success: [{ request: { case: 'requestDeleteRange', requestDeleteRange } }, ...puts.map(operationOf)],
+      failure: [readOf(key)],
     };
     const send = (timeoutMs: number) => this.kv.txn(this.#whileLeading(request, call), { timeoutMs });
-    return this.#write(
-      'delete',
+    try {
       // A deletion in the history may be another client's, and only one of the two may succeed.
-      { key, expected, value: undefined, acceptsTwin: false, floor: this.#seenRevision, send },
-      call,
-    );
+      const write = { key, expected, value: undefined, acceptsTwin: false, floor: this.#seenRevision, send };
+      return await this.#write('delete', write, call);
+    } catch (error) {
+      // A full store rejects every put, but deletions must still free space.
+      if (puts.length === 0 || !isStoreFull(error)) throw error;
+      return this.delete(key, expected, { ...call, additions: { compares, puts: [] } });
+    }
   }
 
   /**
@@ -259,20 +280,16 @@ export class ObjectStore {
     conditions: PutConditions,
     call: StoreCall,
   ): Promise<WriteResult> {
-    const { expected, ttlSeconds, unchanged } = conditions;
+    const { expected, ttlSeconds } = conditions;
+    const { compares, puts } = call.additions ?? NO_ADDITIONS;
     const floor = this.#seenRevision;
     const fenceKey = expected === 0 ? `${this.prefix}.retry/${floor}${key}` : undefined;
     const stored = await this.#transform(call.resource, (one) => one.toStorage(value, key));
     const txnWith = (lease: bigint, fencedAt: number): TxnRequest => {
       const requestPut = { key, value: stored, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
-      const compare = [isAt(key, expected)];
-      if (unchanged !== undefined) compare.push(isAt(unchanged.key, unchanged.revision));
+      const compare = [isAt(key, expected), ...compares];
       if (fenceKey !== undefined) compare.push(isAt(fenceKey, fencedAt));
-      return {
-        compare,
-        success: [{ request: { case: 'requestPut', requestPut } }],
-        failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
-      };
+      return { compare, success: [requestPut, ...puts].map(operationOf), failure: [readOf(key)] };
     };
     const send = (timeoutMs: number, fencedAt: number) =>
       this.#leases.under(ttlSeconds, (lease) =>
@@ -284,7 +301,7 @@ export class ObjectStore {
     const acceptsTwin = expected === 0 || call.isIdempotent === true;
     const result = await this.#write(verb, { key, expected, value: stored, acceptsTwin, floor, send, fence }, call);
     // Another writer of this key, or a late call of `fence`, moved the fence. The next attempt has a newer one.
-    const isFenced = fence !== undefined && unchanged === undefined && !result.done && result.current === undefined;
+    const isFenced = fence !== undefined && compares.length === 0 && !result.done && result.current === undefined;
     return isFenced && this.#seenRevision > floor ? this.#put(verb, key, value, conditions, call) : result;
   }
 
@@ -297,11 +314,10 @@ export class ObjectStore {
   /** Adds the leadership to a transaction's conditions, and reads its key if they fail. */
   #whileLeading(request: TxnRequest, { leader }: StoreCall): TxnRequest {
     if (leader?.kv !== this.kv) return request;
-    const requestRange = rangeOf({ key: leader.key });
     return {
       compare: [...request.compare, isAt(leader.key, leader.revision)],
       success: request.success,
-      failure: [...request.failure, { request: { case: 'requestRange', requestRange } }],
+      failure: [...request.failure, readOf(leader.key)],
     };
   }
 
@@ -312,10 +328,9 @@ export class ObjectStore {
     const response = await this.#guard(verb, true, call, () => writeThroughFailover(store, write));
     if (typeof response === 'number') return { done: true, revision: response };
     if (response.succeeded) return { done: true, revision: revisionOf(response) };
-    const [first, second] = response.responses.map((one) => one.response);
-    if (leader !== undefined && second?.case === 'responseRange') checkLeader(leader, second.responseRange.kvs);
-    const kvs = first?.case === 'responseRange' ? first.responseRange.kvs : [];
-    return { done: false, current: await this.#storedValue(kvs, call) };
+    const held = rangeAt(response, 1);
+    if (leader !== undefined && held !== undefined) checkLeader(leader, held);
+    return { done: false, current: await this.#storedValue(rangeAt(response, 0) ?? [], call) };
   }
 
   async #storedValue([bytes]: readonly Uint8Array[], { resource }: StoreCall): Promise<StoredValue | undefined> {
@@ -346,7 +361,8 @@ export class ObjectStore {
     try {
       // A write that was sent is not cancelled when its client disconnects: its outcome would be unknown.
       const signal = write ? undefined : call.signal;
-      const response = await run({ timeoutMs: STORE_LIMITS.callTimeoutMs, ...(signal ? { signal } : {}) });
+      const timeoutMs = call.isBrief === true ? STORE_LIMITS.briefTimeoutMs : STORE_LIMITS.callTimeoutMs;
+      const response = await run({ timeoutMs, ...(signal ? { signal } : {}) });
       this.#seenRevision = typeof response === 'number' ? response : revisionOf(response);
       this.times.add(this.#seenRevision, this.#clock.wallMs());
       return response;
@@ -375,18 +391,18 @@ const ONE_KEY: CallOptions = { attemptTimeoutMs: STORE_LIMITS.attemptTimeoutMs }
 
 export { rangeOf };
 
-const isAt = (key: string, modRevision: number) => ({
-  result: CompareResult.EQUAL,
-  target: CompareTarget.MOD,
-  key,
-  rangeEnd: '',
-  targetUnion: { case: 'modRevision', modRevision } as const,
-});
+const readOf = (key: string): RequestOp => ({ request: { case: 'requestRange', requestRange: rangeOf({ key }) } });
+const operationOf = (requestPut: PutRequest): RequestOp => ({ request: { case: 'requestPut', requestPut } });
+
+/** Returns the keys that an operation of a transaction has read. */
+function rangeAt({ responses }: TxnResponse, index: number): readonly Uint8Array[] | undefined {
+  const response = responses[index]?.response;
+  return response?.case === 'responseRange' ? response.responseRange.kvs : undefined;
+}
 
 interface PutConditions {
   readonly expected: number;
   readonly ttlSeconds: number;
-  readonly unchanged?: { readonly key: string; readonly revision: number } | undefined;
 }
 
 /** Returns the value as a Buffer over the same bytes. */

@@ -10,7 +10,7 @@ import type { KubeObject } from '../../scheme/json.ts';
 import type { LabelSelector } from '../../scheme/meta-v1.ts';
 import { withConversions } from '../../scheme/remote-conversion.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import { type AdmissionServices, requireObject } from '../services.ts';
+import { type AdmissionServices, requireNamespace } from '../services.ts';
 
 /**
  * Matches requests against webhooks and policies. Source: apiserver
@@ -127,7 +127,7 @@ const labelsOf = ({ metadata }: KubeObject): Record<string, string> =>
 async function namespaceOf(request: AdmissionRequest, objects: ClusterObjects): Promise<KubeObject> {
   const { definition, subresource, object, oldObject, namespace } = request;
   if (isNamespace(definition)) return (subresource === '' ? object : undefined) ?? oldObject ?? {};
-  return requireObject<KubeObject>(objects, 'namespaces', '', namespace);
+  return (await requireNamespace(objects, namespace, request.context)) as KubeObject;
 }
 
 /** Returns an object of the request in another version of its resource. Errors: ApiError, when conversion fails. */

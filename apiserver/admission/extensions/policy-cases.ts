@@ -4,6 +4,7 @@ import type { MutatingAdmissionPolicyBinding } from '../../api/admissionregistra
 import type { ValidatingAdmissionPolicy } from '../../api/admissionregistration/validating-admission-policy.ts';
 import type { ValidatingAdmissionPolicyBinding } from '../../api/admissionregistration/validating-admission-policy-binding.ts';
 import { selects } from '../../api/meta/label-selector.ts';
+import { dependOnVersion } from '../../cache/dependency.ts';
 import { wholeObjects } from '../../cache/whole-objects.ts';
 import { DYN } from '../../cel/types.ts';
 import { type Value, valueFrom } from '../../cel/values.ts';
@@ -11,7 +12,7 @@ import type { ResourceDefinition } from '../../registry/definition.ts';
 import { objectInVersion } from '../../registry/stored-form.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import { type AdmissionServices, requireObject } from '../services.ts';
+import { type AdmissionServices, requireNamespace } from '../services.ts';
 import { Evaluation, requestVariables } from './expressions.ts';
 import {
   isExemptFromPolicies,
@@ -95,7 +96,8 @@ async function boundPolicies<P extends Policy, B extends Binding>(
     const named = new Map(policies.map((policy) => [policy.metadata.name ?? '', policy]));
     return bindings.map((binding) => [binding, named.get(binding.spec.policyName ?? '')] as const);
   };
-  const list = <T>(plural: string) => services.objects.list<T>(`${plural}.admissionregistration.k8s.io`);
+  const list = <T>(plural: string) =>
+    services.objects.list<T>(`${plural}.admissionregistration.k8s.io`, '', request.context);
   const fromFiles = pair(staticObjects(services, ofBindings), staticObjects(services, ofPolicies));
   const stored = isExemptFromPolicies(request) ? [] : await list<B>(ofBindings);
   return stored.length === 0 ? fromFiles : [...fromFiles, ...pair(stored, await list<P>(ofPolicies))];
@@ -135,6 +137,8 @@ async function paramsOf(
   const selected = (name ? [cache.get(namespace, name)] : cache.list(namespace))
     .filter((one) => one !== undefined)
     .filter(({ labels }) => selector === undefined || selects(selector, labels));
+  for (const one of name ? [name] : selected.map((param) => param.name))
+    dependOnVersion(request.context, { resource: source, cache, namespace, name: one });
   const found = (await wholeObjects(selected, request.pacer)).map((one) => objectInVersion(source, one));
   if (found.length > 0 || parameterNotFoundAction !== 'Deny') return found;
   return 'no params found for policy binding with `Deny` parameterNotFoundAction';
@@ -155,7 +159,7 @@ export async function evaluationOf(
 
 async function namespaceObject(request: AdmissionRequest, { objects }: AdmissionServices): Promise<Value> {
   if (request.namespace === '' || isNamespace(request.definition)) return null;
-  const found = await requireObject<KubeObject>(objects, 'namespaces', '', request.namespace);
+  const found = (await requireNamespace(objects, request.namespace, request.context)) as KubeObject;
   const { managedFields: _m, ownerReferences: _o, ...metadata } = found.metadata ?? {};
   return valueFrom({ metadata, spec: found['spec'] ?? {}, status: found['status'] ?? {} }, DYN);
 }

@@ -24,7 +24,7 @@ export function persistentVolumeClaimResize({ objects }: Pick<AdmissionServices,
       const name = classOf(object);
       const found =
         name !== '' && name === classOf(old)
-          ? await objects.find<StorageClass>('storageclasses.storage.k8s.io', '', name)
+          ? await objects.find<StorageClass>('storageclasses.storage.k8s.io', '', name, request.context)
           : undefined;
       if (found?.allowVolumeExpansion !== true)
         throw refused(

@@ -19,7 +19,7 @@ export function defaultStorageClass({ objects }: Pick<AdmissionServices, 'object
           : undefined;
       const annotation = claim?.metadata.annotations?.['volume.beta.kubernetes.io/storage-class'];
       if (claim === undefined || claim.spec.storageClassName !== undefined || annotation !== undefined) return;
-      const classes = await objects.list<StorageClass>('storageclasses.storage.k8s.io');
+      const classes = await objects.list<StorageClass>('storageclasses.storage.k8s.io', '', request.context);
       const name = newestOf(classes.filter(isDefaultClass));
       if (name !== undefined) claim.spec.storageClassName = name;
     },
@@ -36,7 +36,7 @@ export function defaultIngressClass({ objects }: Pick<AdmissionServices, 'object
         request.operation === 'CREATE' ? changeOf<Ingress>(request, 'ingresses.networking.k8s.io')?.object : undefined;
       const annotation = ingress?.metadata.annotations?.['kubernetes.io/ingress.class'];
       if (ingress === undefined || ingress.spec.ingressClassName !== undefined || annotation !== undefined) return;
-      const classes = await objects.list<IngressClass>('ingressclasses.networking.k8s.io');
+      const classes = await objects.list<IngressClass>('ingressclasses.networking.k8s.io', '', request.context);
       const name = newestOf(
         classes.filter(
           ({ metadata }) => metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true',

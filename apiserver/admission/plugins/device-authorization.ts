@@ -7,11 +7,11 @@ import { type FieldError, fieldForbidden, invalid } from '../../errors.ts';
 import { isAvailable } from '../../scheme/features.ts';
 import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
-import type { AdmissionServices } from '../services.ts';
+import { type AdmissionServices, requireNamespace } from '../services.ts';
 
 const GROUP = 'resource.k8s.io';
 const LABEL = `resource.kubernetes.io/admin-access`;
-type Needs = Pick<AdmissionServices, 'features' | 'namespaces' | 'authorizer'>;
+type Needs = Pick<AdmissionServices, 'features' | 'objects' | 'authorizer'>;
 
 /**
  * Decides which users may use devices of others, allocate devices to claims, and report their status. kube-apiserver
@@ -60,11 +60,11 @@ async function permissionProblems(request: AdmissionRequest, services: Needs): P
 
 /** Allows admin access only in namespaces whose administrators enabled it. */
 async function adminAccess(
-  { namespace }: AdmissionRequest,
+  { namespace, context }: AdmissionRequest,
   field: string,
-  { namespaces }: Needs,
+  { objects }: Needs,
 ): Promise<readonly FieldError[]> {
-  const found = namespaces.cached(namespace) ?? (await namespaces.live(namespace));
+  const found = await requireNamespace(objects, namespace, context);
   if (found.metadata?.labels?.[LABEL] === 'true') return [];
   const why = `admin access to devices requires the \`${LABEL}: true\` label on the containing namespace`;
   return [fieldForbidden(field, why)];

@@ -18,7 +18,8 @@ import type { AdmissionServices } from '../services.ts';
  * Source: plugin/pkg/admission/limitranger.
  */
 export function limitRanger({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
-  const rangesOf = ({ namespace }: AdmissionRequest) => objects.list<LimitRange>('limitranges', namespace);
+  const rangesOf = ({ namespace, context }: AdmissionRequest) =>
+    objects.list<LimitRange>('limitranges', namespace, context);
   return {
     name: 'LimitRanger',
     endpoints: ['pods', 'pods/resize', 'persistentvolumeclaims'],

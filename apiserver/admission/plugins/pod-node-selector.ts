@@ -4,7 +4,7 @@ import { labelValue, qualifiedName } from '../../scheme/names.ts';
 import { createdPod } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { refused } from '../refusal.ts';
-import type { AdmissionServices } from '../services.ts';
+import { type AdmissionServices, requireNamespace } from '../services.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -15,12 +15,12 @@ const ANNOTATION = 'scheduler.alpha.kubernetes.io/node-selector';
  * plugin/pkg/admission/podnodeselector.
  */
 export function podNodeSelector({
-  namespaces,
+  objects,
   settings,
-}: Pick<AdmissionServices, 'namespaces' | 'settings'>): AdmissionPlugin {
+}: Pick<AdmissionServices, 'objects' | 'settings'>): AdmissionPlugin {
   const configured = settings.plugins?.nodeSelectors ?? {};
-  const usual = async ({ namespace }: AdmissionRequest): Promise<Labels> => {
-    const found = namespaces.cached(namespace) ?? (await namespaces.live(namespace));
+  const usual = async ({ namespace, context }: AdmissionRequest): Promise<Labels> => {
+    const found = await requireNamespace(objects, namespace, context);
     return labelsOf(found.metadata?.annotations?.[ANNOTATION] ?? configured['clusterDefaultNodeSelector']);
   };
   const check = (request: AdmissionRequest, own: Labels, wanted: Labels): void => {

@@ -13,7 +13,7 @@ import { checkNamespace } from '../pod-security/namespaces.ts';
 import { defaultPolicyOf, PREFIX, policyOf } from '../pod-security/policy.ts';
 import { type Standard, standardText, violationsOf, violationsText } from '../pod-security/standards.ts';
 import { refused } from '../refusal.ts';
-import type { AdmissionServices } from '../services.ts';
+import { type AdmissionServices, requireNamespace } from '../services.ts';
 
 type Template = PodTemplateSpec | undefined;
 const inSpec = (object: KubeObject): Template => (object as ReplicationController | Deployment).spec.template;
@@ -35,15 +35,11 @@ const CHECKED_SUBRESOURCES = ['', 'ephemeralcontainers', 'resize'];
  * break it. Source: pod-security-admission/admission.
  */
 export function podSecurity({
-  namespaces,
   objects,
   settings,
   features: { release },
   podSecurityCounters: counters,
-}: Pick<
-  AdmissionServices,
-  'features' | 'namespaces' | 'objects' | 'settings' | 'podSecurityCounters'
->): AdmissionPlugin {
+}: Pick<AdmissionServices, 'features' | 'objects' | 'settings' | 'podSecurityCounters'>): AdmissionPlugin {
   const { defaults = {}, exemptions = {} } = settings.plugins?.podSecurity ?? {};
   const usual = defaultPolicyOf(defaults).policy;
   const exemptionOf = ({ namespace, context }: AdmissionRequest, { spec }: PodTemplateSpec): string | undefined => {
@@ -65,7 +61,7 @@ export function podSecurity({
         counters?.exempted(request);
         return context.audit?.annotate(`${PREFIX}exempt`, exemption);
       }
-      const found = namespaces.cached(namespace) ?? (await namespaces.live(namespace));
+      const found = await requireNamespace(objects, namespace, context);
       const { policy, errors } = policyOf(found.metadata?.labels, usual);
       if (errors.length > 0) {
         counters?.misconfigured(request);

@@ -6,7 +6,7 @@ import { decodeTyped, TypeMismatch } from '../../scheme/decode-typed.ts';
 import { parseJson, TextError } from '../../scheme/json-text.ts';
 import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
-import type { AdmissionServices } from '../services.ts';
+import { type AdmissionServices, requireNamespace } from '../services.ts';
 import { covers, mergeTolerations } from './runtime-class.ts';
 
 const PREFIX = 'scheduler.alpha.kubernetes.io';
@@ -21,15 +21,15 @@ const MEMORY_PRESSURE: Toleration = {
  * plugin/pkg/admission/podtolerationrestriction.
  */
 export function podTolerationRestriction({
-  namespaces,
+  objects,
   settings,
-}: Pick<AdmissionServices, 'namespaces' | 'settings'>): AdmissionPlugin {
+}: Pick<AdmissionServices, 'objects' | 'settings'>): AdmissionPlugin {
   const { defaults = [], allowed = [] } = settings.plugins?.tolerations ?? {};
   const annotated = async (
-    { namespace }: AdmissionRequest,
+    { namespace, context }: AdmissionRequest,
     name: string,
   ): Promise<readonly Toleration[] | undefined> => {
-    const found = namespaces.cached(namespace) ?? (await namespaces.live(namespace));
+    const found = await requireNamespace(objects, namespace, context);
     const annotation = found.metadata?.annotations?.[`${PREFIX}/${name}`];
     return annotation === undefined ? undefined : tolerationsIn(annotation);
   };

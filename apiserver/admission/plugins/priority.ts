@@ -13,13 +13,14 @@ const CLASSES = 'priorityclasses.scheduling.k8s.io';
  */
 export function priority({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   /** Returns the default class; of several ones, the one with the lowest priority. */
-  const defaultClass = async (): Promise<PriorityClass | undefined> => {
-    const classes = await objects.list<PriorityClass>(CLASSES);
+  const defaultClass = async ({ context }: AdmissionRequest): Promise<PriorityClass | undefined> => {
+    const reader = { dependencies: context.dependencies, factsOf: ifDefault };
+    const classes = await objects.list<PriorityClass>(CLASSES, '', reader);
     return classes.filter(({ globalDefault }) => globalDefault).sort((a, b) => a.value - b.value)[0];
   };
   const classOf = async (request: AdmissionRequest, name: string): Promise<PriorityClass | undefined> => {
-    if (name === '') return defaultClass();
-    const found = await objects.find<PriorityClass>(CLASSES, '', name);
+    if (name === '') return defaultClass(request);
+    const found = await objects.find<PriorityClass>(CLASSES, '', name, request.context);
     if (found === undefined) throw refused(request, `no PriorityClass with name ${name} was found`);
     return found;
   };
@@ -44,12 +45,14 @@ export function priority({ objects }: Pick<AdmissionServices, 'objects'>): Admis
     async validate(request) {
       const own = changeOf<PriorityClass>(request, CLASSES)?.object;
       if (own?.globalDefault !== true) return;
-      const other = (await defaultClass())?.metadata.name;
+      const other = (await defaultClass(request))?.metadata.name;
       if (other === undefined || (request.operation === 'UPDATE' && other === own.metadata.name)) return;
       throw refused(request, `PriorityClass ${other} is already marked as default. Only one default can exist`);
     },
   };
 }
+
+const ifDefault = (one: PriorityClass): PriorityClass | undefined => (one.globalDefault ? one : undefined);
 
 function setPriority(request: AdmissionRequest, { spec }: Pod, found: PriorityClass | undefined): void {
   const value = found?.value ?? 0;

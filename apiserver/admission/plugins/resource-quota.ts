@@ -4,10 +4,12 @@ import { type DeviceContext, quotaRulesOf } from '../../api/core/quota-usage.ts'
 import type { ResourceQuota } from '../../api/core/resource-quota.ts';
 import type { DeviceClass } from '../../api/resource/device-class.ts';
 import type { ResourceClaim } from '../../api/resource/resource-claim.ts';
+import type { Charge } from '../../registry/charge.ts';
 import { isAvailable } from '../../scheme/features.ts';
+import type { KubeObject } from '../../scheme/json.ts';
 import { checkLimited } from '../limited-resources.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
-import { QuotaCharges } from '../quota-charges.ts';
+import { chargeOf } from '../quota-charge.ts';
 import { refused } from '../refusal.ts';
 import type { AdmissionServices } from '../services.ts';
 
@@ -16,12 +18,18 @@ const UNCOUNTED = ['events', 'bindings', 'events.events.k8s.io'];
 
 const CLAIMS = 'resourceclaims.resource.k8s.io';
 
-/** Holds a namespace to its ResourceQuotas. Source: apiserver admission/plugin/resourcequota. */
-export function resourceQuota(
-  services: Pick<AdmissionServices, 'objects' | 'catalog' | 'registry' | 'clock' | 'settings' | 'features'>,
-): AdmissionPlugin {
+type Needs = Pick<
+  AdmissionServices,
+  'objects' | 'catalog' | 'registry' | 'clock' | 'settings' | 'features' | 'hasQuotaController'
+>;
+
+/**
+ * Holds a namespace to its ResourceQuotas. The registry checks and stores the charge together with the object. Source:
+ * apiserver admission/plugin/resourcequota.
+ */
+export function resourceQuota(services: Needs): AdmissionPlugin {
   const { limitedResources = [] } = services.settings.plugins ?? {};
-  const charges = new QuotaCharges(services);
+  const { hasQuotaController: hasController = false } = services;
   return {
     name: 'ResourceQuota',
     async validate(request) {
@@ -37,16 +45,37 @@ export function resourceQuota(
         rules: quotaRulesOf(resource, devices),
         object,
         old: oldObject,
+        nowMs: services.clock.wallMs(),
         refuse: (why: string) => refused(request, why),
       };
       if (limitedResources.length > 0) {
-        const quotas = await services.objects.list<ResourceQuota>('resourcequotas', namespace);
-        checkLimited(limitedResources, quotas, { ...use, resource, nowMs: services.clock.wallMs() });
+        const quotas = await services.objects.list<ResourceQuota>('resourcequotas', namespace, quotaReader(request));
+        checkLimited(limitedResources, quotas, { ...use, resource });
       }
-      const takeBack = await charges.count(namespace, { ...use, dryRun, isForced: subresource === 'status' });
-      request.undo?.push(takeBack);
+      const charge = chargeOf(use, { isForced: subresource === 'status', hasController });
+      if (dryRun) await tryCharge(services, request, charge);
+      else request.charge = charge;
     },
   };
+}
+
+const limitsOf = ({ metadata, spec, status }: ResourceQuota): unknown => [metadata.name, spec, status.hard ?? {}];
+const quotaReader = ({ context }: AdmissionRequest) => ({ dependencies: context.dependencies, factsOf: limitsOf });
+
+/** Checks the charge of a dry run against the stored usage. Errors: ApiError 403. */
+async function tryCharge(
+  { objects, catalog, registry }: Needs,
+  request: AdmissionRequest,
+  charge: Charge,
+): Promise<void> {
+  const concerned = async (): Promise<readonly KubeObject[]> => {
+    const all = await objects.list<ResourceQuota>('resourcequotas', request.namespace, quotaReader(request));
+    return (all as readonly KubeObject[]).filter((quota) => charge.concerns(quota));
+  };
+  const definition = catalog.lookup('', 'v1', 'resourcequotas');
+  if ((await concerned()).length === 0) return;
+  if (definition !== undefined) await registry.cache(definition).waitFresh();
+  for (const quota of await concerned()) if (!charge.awaits(quota)) charge.addTo(quota);
 }
 
 async function readDevices(objects: ClusterObjects, namespace: string, claim: ResourceClaim): Promise<DeviceContext> {

@@ -18,7 +18,7 @@ export function runtimeClass({ objects }: Pick<AdmissionServices, 'objects'>): A
   const classOf = async (request: AdmissionRequest, { spec }: Pod): Promise<RuntimeClass | undefined> => {
     const name = spec.runtimeClassName;
     if (name === undefined) return undefined;
-    const found = await objects.find<RuntimeClass>('runtimeclasses.node.k8s.io', '', name);
+    const found = await objects.find<RuntimeClass>('runtimeclasses.node.k8s.io', '', name, request.context);
     if (found === undefined) throw refused(request, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`);
     return found;
   };

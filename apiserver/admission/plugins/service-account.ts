@@ -40,7 +40,7 @@ export function serviceAccount({
     { serviceAccountName = '' }: PodSpec,
   ): Promise<ServiceAccount> => {
     const { namespace } = request;
-    const account = await findPatiently({ objects, clock }, namespace, serviceAccountName);
+    const account = await findPatiently({ objects, clock }, request, serviceAccountName);
     if (account !== undefined) return account;
     const missing = `serviceaccount ${JSON.stringify(serviceAccountName)} not found`;
     throw refused(request, `error looking up service account ${namespace}/${serviceAccountName}: ${missing}`);
@@ -92,11 +92,11 @@ const RETRIES = { attempts: 10, pauseMs: 150 };
 /** A controller creates the account `default` after its namespace, so a Pod that arrives earlier waits for it. */
 async function findPatiently(
   { objects, clock }: Pick<AdmissionServices, 'objects' | 'clock'>,
-  namespace: string,
+  { namespace, context }: AdmissionRequest,
   name: string,
 ): Promise<ServiceAccount | undefined> {
   for (let attempt = 1; ; attempt++) {
-    const account = await objects.find<ServiceAccount>('serviceaccounts', namespace, name);
+    const account = await objects.find<ServiceAccount>('serviceaccounts', namespace, name, context);
     if (account !== undefined || name !== 'default' || attempt === RETRIES.attempts) return account;
     await sleep(clock, RETRIES.pauseMs);
   }

@@ -39,21 +39,31 @@ interface Configuration<T> {
 }
 
 /** Returns the webhooks that may see a request, in kube-apiserver's call order: by the names of their configurations. */
-async function webhooksOf<T extends { readonly name: string }>(
+async function webhooksOf<T extends Pick<Webhook, 'name' | 'rules'>>(
   request: AdmissionRequest,
   services: AdmissionServices,
   plural: string,
 ): Promise<readonly (T & Registered)[]> {
   if (isReview(request) && isAvailable(services.features, { gate: 'ExcludeAdmissionWebhookVirtualResources' }))
     return [];
+  const { definition, context } = request;
+  const factsOf = (configuration: Configuration<T>): unknown => {
+    const own = configuration.webhooks?.filter(({ rules = [] }) => rules.some((rule) => mayName(rule, definition)));
+    return own?.length ? [configuration.metadata.name, own] : undefined;
+  };
+  const reader = { dependencies: context.dependencies, factsOf };
   const stored = isExemptFromWebhooks(request)
     ? []
-    : await services.objects.list<Configuration<T>>(`${plural}.admissionregistration.k8s.io`);
+    : await services.objects.list<Configuration<T>>(`${plural}.admissionregistration.k8s.io`, '', reader);
   const order = plural === 'mutatingwebhookconfigurations' ? services.settings.manifests?.staticOrder : undefined;
   return inOrder(staticObjects<Configuration<T>>(services, plural), stored, order)
     .flatMap(({ metadata, webhooks = [] }) => webhooks.map((one) => ({ ...one, configuration: metadata.name ?? '' })))
     .map((one, index) => ({ ...one, index }));
 }
+
+/** A webhook without such a rule sees no request for the resource, so its changes repeat none. */
+const mayName = ({ resources }: NonNullable<Webhook['rules']>[number], { plural }: ResourceDefinition): boolean =>
+  resources?.some((resource) => ['*', plural].includes(resource.split('/')[0] ?? '')) === true;
 
 function inOrder<T>(
   fromFiles: readonly Configuration<T>[],

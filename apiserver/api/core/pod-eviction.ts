@@ -24,6 +24,7 @@ export const evictionOf = (): Subresource => ({
   type: 'action',
   name: 'eviction',
   verbs: ['create'],
+  writesAsServer: true,
   kind: { group: 'policy', version: 'v1', kind: 'Eviction', schema: eviction, otherVersions: ['policy/v1beta1'] },
   create: async (body, parent, { dryRun, cluster, features }) => {
     const pod = parent as Pod;

@@ -1,16 +1,20 @@
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
+import { EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { forEachBounded } from '../../controller-api/calls.ts';
 import { ApiError } from '../../errors.ts';
+import { markerToSet } from '../../registry/markers.ts';
 import { copyObject, groupResource, metaOf } from '../../registry/object-meta.ts';
 import { decodeUnconverted } from '../../registry/stored-form.ts';
 import type { KubeObject } from '../../scheme/json.ts';
+import { isAt } from '../../store/compares.ts';
 import type { ConditionalPut, ObjectStore } from '../../store/object-store.ts';
 import { encodeStored } from '../../store/served-bytes.ts';
 import { isStoreFull } from '../../store/store-failure.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import type { Located, PastObjects } from '../objects.ts';
 import { type Item, isTerminating, isUnfinished, settle, UNFINISHED } from './item.ts';
+import { ChargedQuotas } from './quotas.ts';
 
 /** The Job controller removes this finalizer from a Pod without an owner. */
 const JOB_TRACKING = 'batch.kubernetes.io/job-tracking';
@@ -28,8 +32,8 @@ export interface BatchParts {
 }
 
 /**
- * Applies writes in one transaction, and updates their items. No existing object is replaced, and nothing enters a
- * namespace or CRD that is being deleted. Errors: ApiError, after which the transaction may have been applied.
+ * Applies writes in one transaction, and updates their items. No existing object is replaced, no quota is exceeded,
+ * and nothing enters a namespace or CRD that is being deleted. Errors: ApiError, after which the transaction may have been applied.
  */
 export async function writeBatch(parts: BatchParts, all: readonly Write[]): Promise<void> {
   for (let attempt = 1; ; attempt++) {
@@ -67,17 +71,24 @@ async function tryBatch(parts: BatchParts, all: readonly Write[], isRetry: boole
   });
   const writes = pending.filter((write) => puts.has(write));
   if (writes.length === 0) return true;
-  const guards = await guardsOf(parts, writes);
-  if (
-    !(await parts.store.putAll(
-      writes.flatMap((write) => puts.get(write) ?? []),
-      guards,
-    ))
-  )
-    return false;
+  const quotas = new ChargedQuotas(parts.store);
+  for (const { type, item } of writes)
+    if (type !== 'finish' && item.charge !== undefined) await quotas.add(item.namespace, item.charge);
+  const own = writes.flatMap((write) => puts.get(write) ?? []);
+  const charges = quotas.puts.filter(({ key }) => !own.some((put) => put.key === key));
+  const markers = new Set(writes.flatMap(({ item }) => markerFor(parts.store, item) ?? []));
+  const additions = {
+    compares: [...(await guardsOf(parts, writes))].map(([key, revision]) => isAt(key, revision)),
+    puts: [...markers].map((key) => ({ ...EMPTY_PUT_REQUEST, key })),
+  };
+  if (!(await parts.store.putAll([...own, ...charges], additions))) return false;
   for (const { type, item } of writes) item.todo = type === 'unfinished' ? 'finish' : 'nothing';
   return true;
 }
+
+/** Returns the marker that the creation of an object sets. */
+export const markerFor = ({ prefix }: ObjectStore, { definition, namespace, name }: Item): string | undefined =>
+  markerToSet(prefix, { resource: definition, namespace, name }, {});
 
 interface Current {
   readonly object: KubeObject;

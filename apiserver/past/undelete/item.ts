@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/pod.ts';
 import type { Secret } from '../../api/core/secret.ts';
+import type { Charge } from '../../registry/charge.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { isKind, type Located } from '../objects.ts';
@@ -36,6 +37,8 @@ export interface Item extends Located {
   todo: 'create' | 'finish' | 'nothing';
   outcome: Outcome;
   verdict?: Consequences;
+  /** What its creation takes from quotas, once it is admitted. */
+  charge?: Charge | undefined;
   readonly notes: string[];
 }
 

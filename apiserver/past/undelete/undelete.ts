@@ -1,7 +1,8 @@
 import type { Admission } from '../../admission/plugin.ts';
 import { ApiError, badRequest } from '../../errors.ts';
-import { admitValidation, nothingToUndo, type Undo } from '../../registry/admit.ts';
+import { admitValidation } from '../../registry/admit.ts';
 import type { Catalog } from '../../registry/catalog.ts';
+import type { Charge } from '../../registry/charge.ts';
 import { copyObject } from '../../registry/object-meta.ts';
 import type { RequestContext } from '../../request.ts';
 import type { Features } from '../../scheme/features.ts';
@@ -162,8 +163,8 @@ async function restore(
 }
 
 /** Runs validating admission as for a POST by the caller. The object was mutated when it was first created. */
-async function admit(item: Item, parts: UndeleteOptions & UndeleteParts): Promise<Undo> {
-  if (parts.skipAdmission) return nothingToUndo;
+async function admit(item: Item, parts: UndeleteOptions & UndeleteParts): Promise<Charge | undefined> {
+  if (parts.skipAdmission) return undefined;
   const { catalog, dryRun, context } = parts;
   const { namespace, name, object } = item;
   const { group, plural: resource } = item.definition;

@@ -1,21 +1,24 @@
 import { sleep } from '../../../io/timers.ts';
 import { ApiError, timeout } from '../../errors.ts';
-import type { Undo } from '../../registry/admit.ts';
+import type { Charge } from '../../registry/charge.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import { encodeStored } from '../../store/served-bytes.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind } from '../objects.ts';
 import type { Allocations } from './allocations.ts';
-import { type BatchParts, type Write, writeBatch } from './batch.ts';
+import { type BatchParts, markerFor, type Write, writeBatch } from './batch.ts';
 import { type Item, isContainer, isRoot, settle } from './item.ts';
+import { ChargedQuotas } from './quotas.ts';
 import { type Group, isEarly, wavesOf } from './waves.ts';
+
+type Undo = () => Promise<void>;
 
 export interface WriterParts extends BatchParts {
   readonly allocations: Allocations;
   /** The object that the client has named. Its rejection ends the undelete. */
   readonly named: Item | undefined;
   /** Runs admission for a new object. Errors: ApiError. */
-  readonly admit: (item: Item) => Promise<Undo>;
+  readonly admit: (item: Item) => Promise<Charge | undefined>;
   /** Aborted when the server stops or the time is up. A client that disconnects does not end the work. */
   readonly signal: AbortSignal;
 }
@@ -35,13 +38,18 @@ export class Writer {
   readonly #held = new Set<Item>();
   #batch: Write[] = [];
   #batchBytes = 0;
+  /** The other keys of the batch's transaction: containers, quotas and markers. */
   readonly #guards = new Set<string>();
-  /** Reverts the allocations and quota charges of the batch's items. */
+  /** Finds the objects that do not fit before their dependents are planned. Each batch checks its own again. */
+  readonly #quotas: ChargedQuotas;
+  readonly #quotaKeys = new Map<Item, readonly string[]>();
+  /** Reverts the allocations of the batch's items. */
   readonly #undo = new Map<Item, Undo[]>();
 
   constructor(parts: WriterParts, items: readonly Item[]) {
     this.#parts = parts;
     this.#items = items;
+    this.#quotas = new ChargedQuotas(parts.store);
     this.#absent = new Set(items.filter(({ todo }) => todo === 'create').map(({ uid }) => uid));
     const links = items.flatMap((item) => item.owners.map(({ uid }) => ({ uid, item })));
     this.#dependents = groupBy(links, ({ uid }) => uid);
@@ -108,7 +116,8 @@ export class Writer {
     try {
       const reservation = await allocations.reserve(item, { dryRun: false });
       if (reservation !== undefined) steps.push(() => reservation.undo());
-      if (!isAdmitted) steps.push(await admit(item));
+      if (!isAdmitted) item.charge = await admit(item);
+      if (item.charge !== undefined) this.#quotaKeys.set(item, await this.#quotas.add(item.namespace, item.charge));
       return steps;
     } catch (error) {
       for (const step of steps) await step();
@@ -147,6 +156,9 @@ export class Writer {
     this.#batch.push(write);
     this.#batchBytes += sizeOf(write.item);
     for (const { key } of this.#parts.objects.containersOf(write.item)) this.#guards.add(key);
+    for (const key of this.#quotaKeys.get(write.item) ?? []) this.#guards.add(key);
+    const marker = markerFor(this.#parts.store, write.item);
+    if (marker !== undefined) this.#guards.add(marker);
   }
 
   async #flush(): Promise<void> {

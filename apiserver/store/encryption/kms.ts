@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import { messageOf } from '../../../base/error-message.ts';
-import { KeyPending, withKeys } from '../../scheme/pending-key.ts';
+import { FetchPending, withKeys } from '../../scheme/pending-key.ts';
 import type { Fault } from '../unreadable.ts';
 import { aesGcm, derivedAesGcm } from './ciphers.ts';
 import type { callPlugin, PluginAddress, WrappedSeed } from './kms-protocol.ts';
@@ -98,10 +98,10 @@ export class KmsProvider implements ValueTransformer {
     const writing = this.#fresh(this.#writing);
     if (writing === undefined) {
       const problem = this.#fresh(this.#health)?.problem;
-      throw problem === undefined ? new KeyPending(this.check()) : new KeyUnavailable(problem);
+      throw problem === undefined ? new FetchPending(this.check()) : new KeyUnavailable(problem);
     }
     const choice = this.#choice ?? writing;
-    if (choice instanceof Promise) throw new KeyPending(choice);
+    if (choice instanceof Promise) throw new FetchPending(choice);
     if (typeof choice === 'string') throw new KeyUnavailable(choice);
     const data = derivedAesGcm(choice.seed).toStorage(value, key);
     return protocol().encodeEnvelope({ ...choice.wrapped, data, type: DERIVED });
@@ -200,12 +200,12 @@ export class KmsProvider implements ValueTransformer {
     const id = idOf(wrapped);
     const known = this.#seeds.get(id);
     if (Buffer.isBuffer(known)) return known;
-    if (known instanceof Promise) throw new KeyPending(known);
+    if (known instanceof Promise) throw new FetchPending(known);
     const failure = this.#fresh(known) ?? (this.#io.findSeed === undefined ? this.#fresh(this.#outage) : undefined);
     if (failure !== undefined) throw new KeyUnavailable(failure.problem, failure.fault);
     const fetched = this.#obtain(wrapped).then((result) => this.#seeds.adopt(id, result, SEED_BYTES));
     this.#seeds.adopt(id, fetched, SEED_BYTES);
-    throw new KeyPending(fetched);
+    throw new FetchPending(fetched);
   }
 
   /** If the plugin fails, another process may still have the seed. All must then read the same values. */
@@ -278,10 +278,10 @@ export async function seedIn(stored: Buffer, name: string): Promise<WrappedSeed 
 
 let loaded: typeof import('./kms-protocol.ts') | undefined;
 
-/** Returns the wire formats. Errors: KeyPending until the libraries are loaded. */
+/** Returns the wire formats. Errors: FetchPending until the libraries are loaded. */
 export function protocol(): NonNullable<typeof loaded> {
   if (loaded !== undefined) return loaded;
-  throw new KeyPending(import('./kms-protocol.ts').then((module) => (loaded = module)));
+  throw new FetchPending(import('./kms-protocol.ts').then((module) => (loaded = module)));
 }
 
 /** Identifies a seed by everything that the plugin is given to decrypt it. Go writes a map in any order. */

@@ -3,31 +3,23 @@ import { describe, it } from 'node:test';
 import { buildPlugins, entriesInForce, pluginFlagsError } from '../../../apiserver/admission/build.ts';
 import { admissionChain } from '../../../apiserver/admission/chain.ts';
 import type { AdmissionRequest } from '../../../apiserver/admission/plugin.ts';
-import { ApiError, notFound } from '../../../apiserver/errors.ts';
+import { ApiError } from '../../../apiserver/errors.ts';
 import type { RequestContext } from '../../../apiserver/request.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { fakeCluster } from '../controllers/fake-registry.ts';
-import { fakeServices } from './fake-services.ts';
+import { fakeServices, findNamespaces } from './fake-services.ts';
 
 const { definition } = fakeCluster();
-const namespace = (phase: string): KubeObject => ({ status: { phase } });
+const namespace = (phase: string): KubeObject => ({ metadata: {}, status: { phase } });
 
-function chain(
-  cached: Readonly<Record<string, KubeObject>>,
-  live: Readonly<Record<string, KubeObject>>,
-  enable: readonly string[] = [],
-) {
+function chain(known: Readonly<Record<string, KubeObject>>, enable: readonly string[] = []) {
   const created: string[] = [];
   const plugins = buildPlugins(
     { enable, disable: [] },
     fakeServices({
-      namespaces: {
-        cached: (name) => cached[name],
-        live: async (name) => {
-          const found = live[name];
-          if (found === undefined) throw notFound({ group: '', resource: 'namespaces' }, name);
-          return found;
-        },
+      objects: {
+        find: findNamespaces((name) => known[name] ?? (created.includes(name) ? namespace('Active') : undefined)),
+        list: async () => [],
       },
       createNamespace: async (name) => created.push(name),
     }),
@@ -59,7 +51,6 @@ function request(
 describe('NamespaceLifecycle', () => {
   const rows: readonly (readonly [string, AdmissionRequest, string | undefined])[] = [
     ['creates where the cache knows the namespace', request('CREATE', 'configmaps', 'known', 'x'), undefined],
-    ['creates where only the store knows it', request('CREATE', 'configmaps', 'fresh', 'x'), undefined],
     ['not where nobody knows it', request('CREATE', 'configmaps', 'nope', 'x'), 'namespaces "nope" not found'],
     ['but updates of what remains there', request('UPDATE', 'configmaps', 'nope', 'x'), undefined],
     ['and deletes there', request('DELETE', 'configmaps', 'nope', 'x'), undefined],
@@ -90,17 +81,14 @@ describe('NamespaceLifecycle', () => {
   ];
   for (const [name, what, refusal] of rows) {
     it(name, async () => {
-      const { mutate, validate } = chain(
-        { known: namespace('Active'), going: namespace('Terminating') },
-        { fresh: namespace('Active') },
-      );
+      const { mutate, validate } = chain({ known: namespace('Active'), going: namespace('Terminating') });
       const run = mutate(what).then(() => validate(what));
       if (refusal === undefined) await run;
       else await assert.rejects(run, (error: unknown) => error instanceof ApiError && error.message === refusal);
     });
   }
   it('reports the reason in a cause', async () => {
-    const { mutate } = chain({ going: namespace('Terminating') }, {});
+    const { mutate } = chain({ going: namespace('Terminating') });
     await assert.rejects(mutate(request('CREATE', 'configmaps', 'going', 'x')), (error: unknown) => {
       assert.ok(error instanceof ApiError);
       assert.equal(error.code, 403);
@@ -140,13 +128,13 @@ describe('plugins by flag', () => {
   for (const [enable, disable, error] of rows)
     it(`${enable} ${disable}`, () => assert.equal(pluginFlagsError({ enable, disable }), error));
   it('NamespaceAutoProvision creates the namespace first', async () => {
-    const { mutate, created } = chain({}, { nope: namespace('Active') }, ['NamespaceAutoProvision']);
+    const { mutate, created } = chain({}, ['NamespaceAutoProvision']);
     await mutate(request('CREATE', 'configmaps', 'nope', 'x'));
     assert.deepEqual(created, ['nope']);
   });
   it('AlwaysDeny denies', () =>
     assert.rejects(
-      chain({ a: namespace('Active') }, {}, ['AlwaysDeny']).mutate(request('CREATE', 'configmaps', 'a', 'x')),
+      chain({ a: namespace('Active') }, ['AlwaysDeny']).mutate(request('CREATE', 'configmaps', 'a', 'x')),
       /admission control is denying all modifications/,
     ));
 });

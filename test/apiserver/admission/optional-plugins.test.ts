@@ -13,7 +13,7 @@ import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import { at, type JsonObject, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { sendJson, startWebhook } from '../kit/webhook.ts';
 import { echoServices } from '../services.ts';
-import { fakeServices } from './fake-services.ts';
+import { fakeServices, findNamespaces } from './fake-services.ts';
 
 const resources = builtInResources(echoServices);
 const PSS = 'pod-security.kubernetes.io/';
@@ -49,8 +49,7 @@ const pod = (spec: JsonObject = {}, name = 'p'): KubeObject => ({
 const servicesOf = (plugins: PluginConfigurations, metadata: JsonObject = {}, listed: readonly KubeObject[] = []) =>
   fakeServices({
     settings: { ...DEFAULT_ADMISSION_SETTINGS, plugins },
-    namespaces: { cached: () => ({ metadata }), live: async () => ({ metadata }) },
-    objects: { find: async () => undefined, list: async <T>() => listed as readonly T[] },
+    objects: { find: findNamespaces(() => ({ metadata })), list: async <T>() => listed as readonly T[] },
   });
 
 describe('PodSecurity', () => {

@@ -1,6 +1,7 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ManagedKind } from '../../../apiserver/apply/managed-kind.ts';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
+import { Dependencies } from '../../../apiserver/cache/dependency.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
 import { controllerRegistries, type RegistryOf } from '../../../apiserver/controller-runner/controller-registry.ts';
 import { EventRecorder } from '../../../apiserver/controller-runner/events.ts';
@@ -137,6 +138,8 @@ export class FakeRegistry implements Registry {
     if (cache === undefined) this.#caches.set(definition.storagePath, (cache = new FakeCache()));
     return cache;
   }
+
+  repeatIfOutdated: StoreRegistry['repeatIfOutdated'] = (_request, attempt) => attempt(new Dependencies());
 
   async createSubresource(
     ...[{ definition, namespace, name }, action, body, options]: Parameters<StoreRegistry['createSubresource']>

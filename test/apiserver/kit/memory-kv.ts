@@ -1,6 +1,8 @@
 import { StoreError } from '../../../base/store-error.ts';
 import type { CallOptions, KvClient, WatchStream } from '../../../etcd-client/kv-client.ts';
 import {
+  type Compare,
+  CompareResult,
   EMPTY_STATUS_RESPONSE,
   type Event,
   encodeKeyValue,
@@ -26,7 +28,7 @@ interface Change {
 }
 
 /**
- * A store in memory with the parts of etcd's semantics that an API server uses: single-key transactions, revisions,
+ * A store in memory with the parts of etcd's semantics that an API server uses: transactions, revisions,
  * history, compaction.
  */
 export class MemoryKv implements KvClient {
@@ -62,21 +64,18 @@ export class MemoryKv implements KvClient {
 
   async txn({ compare, success, failure }: TxnRequest): Promise<TxnResponse> {
     this.#check();
-    const holds = compare.every((c) => {
-      if (c.targetUnion?.case === 'version') return (this.#live.get(c.key)?.version ?? 0) === c.targetUnion.version;
-      const wanted = c.targetUnion?.case === 'modRevision' ? c.targetUnion.modRevision : 0;
-      const keys = c.rangeEnd ? [...this.#live.keys()].filter((key) => inRange(key, c.key, c.rangeEnd)) : [];
-      return (keys.length > 0 ? keys : [c.key]).every((key) => (this.#live.get(key)?.modRevision ?? 0) === wanted);
-    });
+    const holds = compare.every((one) => this.#holds(one));
+    // All writes of a transaction have one revision.
+    const revision = this.#revision + 1;
     const responses: ResponseOp[] = [];
     for (const { request } of holds ? success : failure) {
       if (request?.case === 'requestPut') {
         const { key, value, lease } = request.requestPut;
         if (this.#revoked.has(lease)) throw new StoreError('LEASE_NOT_FOUND');
-        this.put1(key, value, lease);
+        this.put1(key, value, lease, revision);
         responses.push({ response: { case: 'responsePut', responsePut: { header: undefined, prevKv: undefined } } });
       } else if (request?.case === 'requestDeleteRange') {
-        this.delete1(request.requestDeleteRange.key);
+        this.delete1(request.requestDeleteRange.key, revision);
         const responseDeleteRange = { header: undefined, deleted: 1, prevKvs: [] };
         responses.push({ response: { case: 'responseDeleteRange', responseDeleteRange } });
       } else if (request?.case === 'requestRange') {
@@ -86,10 +85,21 @@ export class MemoryKv implements KvClient {
     return { header: this.#header(), succeeded: holds, responses };
   }
 
+  #holds({ key, rangeEnd, result, targetUnion: operand }: Compare): boolean {
+    const found = this.#live.get(key);
+    if (operand?.case === 'version') return (found?.version ?? 0) === operand.version;
+    if (operand?.case === 'value') return found !== undefined && Buffer.compare(found.value, operand.value) === 0;
+    const wanted = operand?.case === 'modRevision' ? operand.modRevision : 0;
+    const keys = rangeEnd ? [...this.#live.keys()].filter((one) => inRange(one, key, rangeEnd)) : [];
+    return (keys.length > 0 ? keys : [key])
+      .map((one) => this.#live.get(one)?.modRevision ?? 0)
+      .every((revision) => (result === CompareResult.LESS ? revision < wanted : revision === wanted));
+  }
+
   /** Writes one key synchronously. */
-  put1(key: string, value: Uint8Array, lease = 0n): number {
+  put1(key: string, value: Uint8Array, lease = 0n, revision = this.#revision + 1): number {
     const before = this.#live.get(key);
-    const revision = ++this.#revision;
+    this.#revision = revision;
     const after: KeyValue = {
       key,
       value: Uint8Array.from(value),
@@ -103,11 +113,12 @@ export class MemoryKv implements KvClient {
     return revision;
   }
 
-  delete1(key: string): void {
+  delete1(key: string, revision = this.#revision + 1): void {
     const before = this.#live.get(key);
     if (before === undefined) return;
     this.#live.delete(key);
-    this.#record({ revision: ++this.#revision, key, before, after: undefined });
+    this.#revision = revision;
+    this.#record({ revision, key, before, after: undefined });
   }
 
   value(key: string): string | undefined {

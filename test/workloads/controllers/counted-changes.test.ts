@@ -16,19 +16,15 @@ test('deleting a counted object wakes the quotas of its namespace, and removing 
   }
   await registry.cache(quotas).waitFresh();
   await registry.cache(widget).waitFresh();
-  const seen: string[] = [];
-  const { watch, follow } = countedChanges(({ namespace }, resource, { type }) => {
-    seen.push(`${namespace} ${resource} ${type}`);
-  });
+  const { watch, follow } = countedChanges();
   const woken: string[] = [];
   const stop = watch(localCaches(registry, catalog))?.start(({ namespace }) => void woken.push(namespace));
-  follow('widgets.test.io', registry.cache(widget));
+  follow(registry.cache(widget));
 
   await registry.create(widget, 'a', { apiVersion: 'test.io/v1', kind: 'Widget', metadata: { name: 'new' } });
   await registry.delete(widget, 'b', 'w');
   await until(() => woken.length > 0, { what: 'the quota wakes' });
   assert.deepEqual(woken, ['b']);
-  assert.deepEqual(seen, ['a widgets.test.io ADDED', 'b widgets.test.io DELETED']);
   catalog.replace(widgets, []);
   assert.deepEqual(woken, ['b', 'a', 'b']);
   stop?.();

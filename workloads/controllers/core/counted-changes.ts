@@ -1,18 +1,18 @@
 import { resourceQuota } from '../../../apiserver/api/core/resource-quota.ts';
-import type { EncodedEvent, EncodedObjects } from '../../../apiserver/controller-api/informer.ts';
+import type { EncodedObjects } from '../../../apiserver/controller-api/informer.ts';
 import { type Key, keyOf, type Watch } from '../../../apiserver/controller-api/watches.ts';
 
 export interface CountedChanges {
   readonly watch: Watch;
-  /** Starts to follow the objects of a resource, such as `deployments.apps`, unless it does already. */
-  readonly follow: (resource: string, cache: EncodedObjects) => void;
+  /** Starts to follow the objects of a resource, unless it does already. */
+  readonly follow: (cache: EncodedObjects) => void;
 }
 
 /**
- * Calls `onChange` for each change of an object and each ResourceQuota of its namespace, and wakes those quotas after a
- * deletion. The quotas themselves specify which kinds they count, so `follow` is called when a kind is counted.
+ * Wakes the ResourceQuotas of a namespace after the deletion of an object. The quotas themselves specify which kinds
+ * they count, so `follow` is called when a kind is counted.
  */
-export function countedChanges(onChange: (quota: Key, resource: string, event: EncodedEvent) => void): CountedChanges {
+export function countedChanges(): CountedChanges {
   const followed = new Map<EncodedObjects, () => void>();
   let running:
     | { readonly quotasOf: (namespace?: string) => readonly Key[]; readonly add: (key: Key) => void }
@@ -33,11 +33,9 @@ export function countedChanges(onChange: (quota: Key, resource: string, event: E
         };
       },
     }),
-    follow(resource, cache) {
+    follow(cache) {
       if (running === undefined || followed.has(cache) || cache.closed.aborted) return;
       const unsubscribe = cache.subscribe((events) => {
-        for (const event of events)
-          for (const quota of quotasOf(event.object.namespace)) onChange(quota, resource, event);
         const namespaces = events.filter(({ type }) => type === 'DELETED').map(({ object }) => object.namespace);
         for (const namespace of new Set(namespaces)) wake(namespace);
       });
