@@ -466,9 +466,10 @@ export class Archiver {
   }
 
   #replaceChain(flaw: Flaw): void {
+    // An audit and a leader that locates its position can find the same damage.
+    if (flaw.isBroken && !this.#isBroken) this.#counts.repairs++;
     this.#requests.flaw = flaw;
     this.#wake();
-    if (flaw.isBroken) this.#counts.repairs++;
     this.#logger[flaw.isBroken ? 'error' : 'info']({}, `${flaw.reason}; a new base follows`);
   }
 }

@@ -130,6 +130,21 @@ test('a base that has disappeared counts as damage when the leader locates its p
   assert.equal(await latest(store), 'a=1');
 });
 
+test('damage that an audit and the leader both find counts once', async (t) => {
+  const store = new FlakyStore();
+  const { archiver, put, archived } = follow(t, await runningCluster(1), store);
+  await archived();
+  for (const name of store.objects.keys()) if (name.includes('/base/')) store.objects.delete(name);
+  store.isDown = true;
+  await until(() => archiver.status().isBroken);
+  await put('a', '1');
+  const { failures } = archiver.status();
+  await until(() => archiver.status().failures > failures + 10);
+  store.isDown = false;
+  await archived();
+  assert.equal(archiver.status().repairs, 1);
+});
+
 test('raises of the revision are replayed and verified', async (t) => {
   const [store, cluster] = [new MemoryStore(), await runningCluster(1)];
   const { put, archived } = follow(t, cluster, store);
