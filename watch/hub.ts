@@ -257,10 +257,15 @@ export class WatchHub {
     for (const stream of this.#early) this.#answerProgress(stream);
   }
 
-  /** Records a compaction. `catchUp` cancels the watchers that still need history before `revision`. */
+  /**
+   * Records a compaction. `catchUp` cancels the watchers that still need history before `revision`. The others get a
+   * progress notification if they want any, so that they can resume however their stream ends.
+   */
   compacted(revision: number): void {
     this.#offerPublished();
-    this.#compactRevision = Math.max(this.#compactRevision, revision);
+    if (revision <= this.#compactRevision) return;
+    this.#compactRevision = revision;
+    for (const stream of this.#streams) for (const watcher of stream.watchers.values()) this.#notifyProgress(watcher);
   }
 
   /** Called when the store has skipped to `revision` and is compacted there. Only watchers that start later remain. */
@@ -377,12 +382,15 @@ export class WatchHub {
       if (nowMs < stream.progressDueMs) continue;
       stream.progressDueMs = nowMs + stream.progressIntervalMs;
       for (const watcher of stream.watchers.values()) {
-        if (!watcher.progressNotify) continue;
-        if (!watcher.hasSentEvents && watcher.synced && stream.hasRoom && watcher.startRevision <= this.#revision)
-          this.#push(stream, response(this.#header, { watchId: watcher.id }), 0);
+        if (!watcher.hasSentEvents) this.#notifyProgress(watcher);
         watcher.hasSentEvents = false;
       }
     }
+  }
+
+  #notifyProgress({ stream, id, progressNotify, synced, startRevision }: Watcher): void {
+    if (progressNotify && synced && stream.hasRoom && startRevision <= this.#revision)
+      this.#push(stream, response(this.#header, { watchId: id }), 0);
   }
 
   /** Returns the watchers that stay behind because an event lacks its previous value. */

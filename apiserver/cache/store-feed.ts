@@ -113,6 +113,10 @@ export class StoreFeed {
     return this.#isSynchronized;
   }
 
+  get isClosed(): boolean {
+    return this.#stop.signal.aborted;
+  }
+
   /** The value that stalls the feed because it cannot be decrypted. */
   get undecryptable(): Unreadable | undefined {
     return this.#undecryptable;
@@ -171,6 +175,7 @@ export class StoreFeed {
       this.#createdMs = Number.POSITIVE_INFINITY;
       try {
         await this.#synchronize();
+        if (this.isClosed) return;
         this.#isSynchronized = true;
         this.#target.resume();
         before = this.#target.revision;

@@ -1,10 +1,10 @@
 import type { ApiError } from '../errors.ts';
 import { valuesOf } from './event-index.ts';
-import type { Attribute, CacheEvent, Term } from './types.ts';
+import type { Attribute, CacheEvent, OnGap, Term } from './types.ts';
 
 export interface Subscriber {
   readonly onEvents: (events: readonly CacheEvent[]) => void;
-  readonly onGap: ((reason?: ApiError) => void) | undefined;
+  readonly onGap: OnGap | undefined;
 }
 
 /** The subscribers whose terms have one attribute, by their values. */
@@ -62,8 +62,8 @@ export class Subscribers {
   }
 
   /** Reports a gap in the history. Subscribers that only follow the state receive the differences instead. */
-  gap(differences: readonly CacheEvent[], reason?: ApiError): void {
-    const report = ({ onEvents, onGap }: Subscriber): void => (onGap ? onGap(reason) : onEvents(differences));
+  gap(differences: readonly CacheEvent[], reached: number, reason?: ApiError): void {
+    const report = ({ onEvents, onGap }: Subscriber): void => (onGap ? onGap(reason, reached) : onEvents(differences));
     this.#call(this.#ofEverything, report);
     for (const { byValue } of this.#routes.values()) for (const peers of byValue.values()) this.#call(peers, report);
   }

@@ -65,6 +65,12 @@ export interface CacheEvent {
   readonly resourceVersion: number;
 }
 
+/**
+ * Called when a cache cannot pass on the changes after the revision `reached`. With a `reason`, the earlier revisions
+ * are no longer valid either.
+ */
+export type OnGap = (reason: ApiError | undefined, reached: number) => void;
+
 /** The events that a watcher has missed up to a revision. */
 export interface PastEvents {
   readonly events: readonly CacheEvent[];
@@ -123,6 +129,11 @@ export interface ResourceCache {
   waitFor(revision: number, timeoutMs: number): Promise<void>;
   /** Waits until everything the store had committed when called is in (a linearizable point). */
   waitFresh(): Promise<void>;
+  /**
+   * Like `waitFresh`, but gives up silently after `timeoutMs`. Called from a listener of `closed`, it still advances
+   * `revision`, up to the first change that the cache no longer takes.
+   */
+  refresh(timeoutMs: number): Promise<void>;
   /** Returns the events after `revision` up to now, or undefined if the window does not reach back so far. */
   since(revision: number): readonly CacheEvent[] | undefined;
   /** Returns the length of `since`, without the cost of a copy. */
@@ -143,14 +154,10 @@ export interface ResourceCache {
    * compacted the changes in between, only the differences can be reported: changes are missing in them, and an object
    * that was deleted and recreated looks modified. Subscribers that only follow the state get these differences.
    * Subscribers that pass on every change provide `onGap`, which is called instead, and must end. It is also called
-   * when an object becomes unreadable or readable. It gets a reason if the subscriber's revisions are no longer valid.
+   * when an object becomes unreadable or readable.
    * With a `term`, `onEvents` is only called for objects that have it, or had it before the event.
    */
-  subscribe(
-    onEvents: (events: readonly CacheEvent[]) => void,
-    onGap?: (reason?: ApiError) => void,
-    term?: Term,
-  ): () => void;
+  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: OnGap, term?: Term): () => void;
   /** Aborted by close(): the resource is gone or has changed its shape, and watchers must end. */
   readonly closed: CancelSignal;
   close(): void;

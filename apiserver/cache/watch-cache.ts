@@ -1,6 +1,7 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import { type ApiError, expired } from '../errors.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { objectPath } from '../store/keys.ts';
@@ -31,6 +32,7 @@ import type {
   CacheEvent,
   Detail,
   ObjectsPage,
+  OnGap,
   PastEvents,
   ResourceCache,
   Term,
@@ -82,6 +84,8 @@ export class WatchCache implements ResourceCache, FeedTarget {
   /** The reason why the cache is out of sync with the store. */
   #refusal: ApiError | undefined;
   readonly #closed = new Cancellation();
+  /** The calls of `refresh` in progress. They keep the feed of a closed cache open. */
+  #refreshes = 0;
 
   constructor(options: WatchCacheOptions) {
     this.#options = options;
@@ -205,10 +209,21 @@ export class WatchCache implements ResourceCache, FeedTarget {
     // The store went back in time although the watch did not break, as happens behind a proxy.
     if (target < Math.min(before, this.#revision)) this.#feed.restart();
     if (this.#revision >= target && this.#feed.isSynchronized) return;
+    if (this.#feed.isClosed) throw this.#unready();
     this.#askProgress();
     if (!(await this.#waiters.wait(target, CACHE_LIMITS.freshTimeoutMs))) {
       throw this.#unready();
     }
+  }
+
+  async refresh(timeoutMs: number): Promise<void> {
+    if (this.#feed.isClosed) return;
+    const ended = new Cancellation();
+    const end = (): void => ended.abort();
+    this.#refreshes++;
+    this.waitFresh().then(end, end);
+    await sleep(this.#options.clock, timeoutMs, ended);
+    if (--this.#refreshes === 0 && this.#closed.aborted) this.#closeFeed();
   }
 
   since(revision: number): readonly CacheEvent[] | undefined {
@@ -233,11 +248,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return missed;
   }
 
-  subscribe(
-    onEvents: (events: readonly CacheEvent[]) => void,
-    onGap?: (reason?: ApiError) => void,
-    term?: Term,
-  ): () => void {
+  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: OnGap, term?: Term): () => void {
     return this.#subscribers.add({ onEvents, onGap }, term);
   }
 
@@ -247,12 +258,18 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   close(): void {
     this.#closed.abort();
-    this.#feed.close();
-    this.#progressTimer?.();
     this.#subscribers.clear();
     this.#history.restart(this.#revision);
     this.#missed.forget();
     this.#evictor.close();
+    if (this.#refreshes === 0) this.#closeFeed();
+  }
+
+  /** `firstChange` is the revision of the next change that the feed has delivered. */
+  #closeFeed(firstChange = 0): void {
+    this.#advance(firstChange - 1);
+    this.#feed.close();
+    this.#progressTimer?.();
     this.#waiters.reach(this.#revision);
     this.#waiters.failAll();
   }
@@ -260,7 +277,9 @@ export class WatchCache implements ResourceCache, FeedTarget {
   /** FeedTarget: the whole state as of a revision. */
   async refill({ entries, revision, isNewHistory }: Snapshot): Promise<void> {
     const isGap = this.#filled;
+    const reached = this.#revision;
     const { state, differences } = await this.#state.successor(entries, revision, { isNewHistory });
+    if (this.#closed.aborted) return this.#closeFeed();
     this.#state = state;
     this.#evictor.restart();
     state.indexes.maintain(this.#options.indexed ?? []);
@@ -271,12 +290,16 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#revision = revision;
     if (isNewHistory) this.#historyStart = revision;
     const reason = isNewHistory ? expired(HISTORY_CHANGED) : undefined;
-    if (isGap) this.#subscribers.gap(differences, reason);
+    if (isGap) this.#subscribers.gap(differences, reached, reason);
     this.#heard();
   }
 
   /** Applies changes in revision order (see FeedTarget). */
   apply(changes: readonly Change[]): void {
+    if (this.#closed.aborted) {
+      this.#closeFeed(changes[0]?.revision);
+      return;
+    }
     const events: CacheEvent[] = [];
     let isGap = false;
     for (const change of changes) {
@@ -293,7 +316,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (isGap) {
       // An unreadable state cannot be passed on, so the events around it are not a complete history.
       this.#history.restart(revision);
-      this.#subscribers.gap(events);
+      this.#subscribers.gap(events, this.#revision);
     } else this.#emit(events);
     this.#advance(revision);
     this.#heard();
@@ -301,6 +324,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   /** Records that there were no other changes up to `revision` (see FeedTarget). */
   progress(revision: number): void {
+    if (this.#feed.isClosed) return;
     this.#advance(revision);
     this.#heard();
     this.#progressAnswered();
@@ -308,6 +332,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   /** Implements FeedTarget. */
   relay(events: readonly CacheEvent[]): void {
+    if (this.#closed.aborted) {
+      this.#closeFeed(events[0]?.resourceVersion);
+      return;
+    }
     this.#emit(events);
     this.#advance(events.at(-1)?.resourceVersion ?? this.#revision);
     this.#heard();

@@ -33,8 +33,10 @@ export const HANDLER_LIMITS = {
   /** Larger batches of events are not written at once, but in the time slices of each watcher. */
   maxBurstBytes: 512 * 1024,
   bookmarkIntervalMs: 60_000,
-  /** The last bookmark is sent this long before the watch ends. */
-  lastBookmarkMs: 2_000,
+  /** A further bookmark is sent this long before the watch times out. */
+  beforeTimeoutMs: 2_000,
+  /** How long a bookmark waits for the store's current revision. The end of a watch is delayed by at most this. */
+  bookmarkWaitMs: 1_000,
   /** A watcher whose socket accepts no data for this long is terminated. */
   stalledWatchMs: 60_000,
   /** Longer responses are not indented. */
@@ -60,4 +62,4 @@ export const HANDLER_LIMITS = {
   maxHeldTagBytes: 8 * 1024,
 } as const;
 
-assert(HANDLER_LIMITS.lastBookmarkMs < HANDLER_LIMITS.bookmarkIntervalMs, 'the last bookmark is an extra one');
+assert(HANDLER_LIMITS.bookmarkWaitMs < HANDLER_LIMITS.beforeTimeoutMs, 'a bookmark must precede the timeout');

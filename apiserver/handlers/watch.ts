@@ -70,6 +70,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
           bookmarks: options.allowWatchBookmarks,
           timeoutMs: watchSeconds(options.timeoutSeconds, deps) * 1000,
           signal: deps.quorum?.signal ?? deps.stopping,
+          isCutOff: () => deps.quorum?.isLost === true,
           onBegun: () => {
             hasBegun = true;
             onBegun?.();

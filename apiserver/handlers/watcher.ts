@@ -2,7 +2,7 @@ import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
-import { sleep, untilAborted } from '../../io/timers.ts';
+import { untilAborted } from '../../io/timers.ts';
 import type { CachedObject, CacheEvent, PastEvents, ResourceCache } from '../cache/types.ts';
 import { wholeBatches } from '../cache/whole-objects.ts';
 import { expired } from '../errors.ts';
@@ -15,6 +15,7 @@ import type { WatchStart } from './list-options.ts';
 import { rejectOtherGeneration } from './other-generation.ts';
 import type { Sink } from './reply.ts';
 import { narrowestTerm, type Selection } from './selection.ts';
+import { atBookmarkTimes } from './watch-bookmarks.ts';
 import { retryDuringElection, streamError } from './watch-errors.ts';
 import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine, visible } from './watch-events.ts';
 
@@ -29,8 +30,10 @@ export interface WatcherOptions {
   readonly readState: () => Promise<Pick<Chosen, 'objects' | 'revision'>>;
   readonly bookmarks: boolean;
   readonly timeoutMs: number;
-  /** Aborted when the watch must end early: the client is gone, the server stops. */
+  /** Aborted when the watch must end early: the server stops, or has lost its quorum. */
   readonly signal: CancelSignal;
+  /** Reports whether the store is known to be unreachable, so that the last bookmark does not wait for it. */
+  readonly isCutOff: () => boolean;
   readonly onSent: (events: number) => void;
   /** Called when the initial state has been sent. Missed events follow afterwards. */
   readonly onBegun?: () => void;
@@ -56,6 +59,12 @@ export class Watcher {
   #live = false;
   /** Whether the client has the whole state, and waits only for changes. */
   #hasState: boolean;
+  #hasSentEvents = false;
+  /** The revision of the previous bookmark. */
+  #bookmarked: number | undefined;
+  /** While the watch ends, it waits first for its cache, and then for its client. */
+  #ending: 'refreshing' | 'refreshed' | undefined;
+  #cancelEnding: (() => void) | undefined;
 
   constructor(options: WatcherOptions, sink: Sink) {
     this.#options = options;
@@ -67,16 +76,20 @@ export class Watcher {
 
   /** Resolves when the watch is over. Errors are reported in the stream, because its headers have been sent. */
   async run(): Promise<void> {
-    const { cache, clock, signal, timeoutMs } = this.#options;
+    const { cache, clock, random, bookmarks, signal, timeoutMs } = this.#options;
     const stop = this.#end;
-    const sources = [signal, this.#sink.closed, cache.closed];
-    for (const source of sources) {
-      if (source.aborted) this.#finish();
-      source.addEventListener('abort', this.#finish, { once: true });
+    const conclude = (): void => void this.#conclude();
+    const ends = [
+      [this.#sink.closed, this.#finish],
+      [signal, conclude],
+      [cache.closed, conclude],
+    ] as const;
+    for (const [source, end] of ends) {
+      if (source.aborted) end();
+      source.addEventListener('abort', end, { once: true });
     }
     const deadlineMs = clock.nowMs() + timeoutMs;
-    const cancel = clock.after(timeoutMs, this.#finish);
-    const isLate = signal.aborted;
+    const cancel = clock.after(timeoutMs, conclude);
     let unsubscribe: (() => void) | undefined;
     try {
       await this.#begin(stop);
@@ -85,19 +98,54 @@ export class Watcher {
       await this.#replayStoreHistory(stop);
       unsubscribe = cache.subscribe(
         (events) => this.#takeOrEnd(events),
-        (reason) => this.#gap(reason),
+        (reason, reached) => (reason === undefined ? this.#endAt(reached) : this.#fail(reason)),
         narrowestTerm(this.#options.selection),
       );
       await this.#catchUp(stop);
-      await this.#bookmarks(stop, deadlineMs);
-      if (signal.aborted) this.#finalBookmark(isLate ? this.#options.start.after : undefined);
+      if (bookmarks) await atBookmarkTimes(() => this.#bookmark(), { clock, random, deadlineMs, stop });
+      await untilAborted(stop);
     } catch (error) {
-      if (!stop.aborted) this.#writeError(error);
+      this.#fail(error);
     } finally {
       unsubscribe?.();
       cancel();
-      for (const source of sources) source.removeEventListener('abort', this.#finish);
+      this.#cancelEnding?.();
+      for (const [source, end] of ends) source.removeEventListener('abort', end);
     }
+  }
+
+  /**
+   * Ends a watch whose client can resume. The cache of a quiet resource may be minutes behind the store's revision, so
+   * events continue until the cache is current and the client has them all, or until the deadline.
+   */
+  async #conclude(): Promise<void> {
+    const { bookmarks, cache, clock, isCutOff } = this.#options;
+    // A closed cache has no history from which a watcher could catch up.
+    if (!bookmarks || isCutOff() || (cache.closed.aborted && !this.#live)) return this.#endAt(cache.revision);
+    if (this.#ending !== undefined || this.#end.aborted) return;
+    this.#ending = 'refreshing';
+    this.#cancelEnding = clock.after(HANDLER_LIMITS.bookmarkWaitMs, () => this.#endAt(cache.revision));
+    await cache.refresh(HANDLER_LIMITS.bookmarkWaitMs);
+    this.#ending = 'refreshed';
+    this.#endIfCurrent();
+  }
+
+  #endIfCurrent(): void {
+    if (this.#ending === 'refreshed' && this.#live) this.#endAt(this.#options.cache.revision);
+  }
+
+  /**
+   * Ends the watch with its last bookmark. The cache has passed on all events up to `reached`. A watcher that is behind
+   * may have written a part of its backlog, so its last event is its position. One that has written nothing repeats its
+   * start, because client-go takes a short watch without events for a failure, and lists again.
+   */
+  #endAt(reached: number): void {
+    const { after } = this.#options.start;
+    const unmoved = after === undefined || this.#hasSentEvents ? undefined : Math.max(this.#position, after);
+    const revision = this.#live ? Math.max(this.#position, reached) : unmoved;
+    if (revision !== undefined && revision !== this.#bookmarked) this.#writeBookmark(revision);
+    this.#live = false;
+    this.#finish();
   }
 
   /** Sets the position, and writes the initial state if there is one. */
@@ -120,7 +168,7 @@ export class Watcher {
 
   /** Writes the events of a resumed watch that predate the cache's window or this server's start. */
   async #replayStoreHistory(stop: CancelSignal): Promise<void> {
-    const { cache, clock, start, selection, bookmarks, form } = this.#options;
+    const { cache, clock, start, selection } = this.#options;
     const { after } = start;
     if (after === undefined || cache.countSince(after) !== undefined) return;
     const read = async (): Promise<PastEvents> => {
@@ -132,11 +180,16 @@ export class Watcher {
     await this.#writeEvents(events, stop);
     this.#position = upTo;
     // Otherwise a client whose servers keep failing before their first bookmark needs more history each time.
-    if (bookmarks) await this.#write([bookmarkLine(form, upTo)], stop);
+    if (!this.#writeBookmark(upTo)) await this.#drained();
+  }
+
+  async #catchUp(stop: CancelSignal): Promise<void> {
+    await this.#replayHistory(stop);
+    this.#endIfCurrent();
   }
 
   /** Replays the history from the position to the present, then goes live. */
-  async #catchUp(stop: CancelSignal): Promise<void> {
+  async #replayHistory(stop: CancelSignal): Promise<void> {
     const { cache, selection } = this.#options;
     while (!stop.aborted) {
       const count = cache.countSince(this.#position);
@@ -157,7 +210,7 @@ export class Watcher {
     try {
       this.#take(events);
     } catch (error) {
-      this.#gap(error);
+      this.#fail(error);
     }
   }
 
@@ -172,7 +225,7 @@ export class Watcher {
     const write = (): number => this.#writeBurst(fresh, last.resourceVersion);
     if (this.#options.clock.job?.()?.runNow(write) ?? write() >= 0) return;
     this.#live = false;
-    this.#writeInSlices(fresh, last.resourceVersion).catch((error: unknown) => this.#gap(error));
+    this.#writeInSlices(fresh, last.resourceVersion).catch((error: unknown) => this.#fail(error));
   }
 
   /** Writes events up to a revision in one piece, and returns its size, or -1 if they are too large for that. */
@@ -182,6 +235,7 @@ export class Watcher {
     if (burst === undefined) return -1;
     this.#position = revision;
     if (burst.count === 0) return 0;
+    this.#hasSentEvents = true;
     onSent(burst.count);
     if (!this.#sink.write(burst.bytes)) this.#pause();
     return burst.bytes.length;
@@ -195,18 +249,12 @@ export class Watcher {
     await this.#catchUp(this.#end).catch(this.#finish);
   }
 
-  /**
-   * Events are lost: the watch ends, and the client must start again from its own position. As in kube-apiserver's
-   * cacher. With a `reason`, that position is no longer valid and the client must list again.
-   */
-  #gap(reason: unknown): void {
+  /** Ends the watch with an error, after which the client must list again. */
+  #fail(error: unknown): void {
+    if (this.#end.aborted) return;
     this.#live = false;
-    if (reason !== undefined) this.#writeError(reason);
-    this.#finish();
-  }
-
-  #writeError(error: unknown): void {
     this.#sink.write(errorLine(this.#options.form, streamError(error, { hasState: this.#hasState }).toStatus()));
+    this.#finish();
   }
 
   /** Pauses while the socket is full. Once it drains, the missed events are written. */
@@ -217,39 +265,20 @@ export class Watcher {
       .catch(this.#finish);
   }
 
-  async #bookmarks(stop: CancelSignal, deadlineMs: number): Promise<void> {
-    const { bookmarks, clock, random } = this.#options;
-    if (!bookmarks) return untilAborted(stop);
-    let lastSent = false;
-    while (!stop.aborted) {
-      const leftMs = deadlineMs - clock.nowMs() - HANDLER_LIMITS.lastBookmarkMs;
-      // Add 10% jitter, so that a server's watchers do not all wake together.
-      const intervalMs = HANDLER_LIMITS.bookmarkIntervalMs * (0.95 + random.unit() / 10);
-      if (lastSent || leftMs <= 0) return untilAborted(stop);
-      lastSent = leftMs <= intervalMs;
-      await sleep(clock, Math.min(intervalMs, leftMs), stop);
-      if (!stop.aborted) await this.#bookmark();
-    }
-  }
-
   async #bookmark(): Promise<void> {
-    const { cache, form } = this.#options;
-    // An unreachable store only makes the bookmark stale.
-    await cache.waitFresh().catch(() => undefined);
-    if (!this.#live || this.#sink.closed.aborted) return;
+    const { cache } = this.#options;
+    await cache.refresh(HANDLER_LIMITS.bookmarkWaitMs);
+    if (!this.#live) return;
     this.#position = Math.max(this.#position, cache.revision);
-    if (!this.#sink.write(bookmarkLine(form, this.#position))) this.#pause();
+    if (!this.#writeBookmark(this.#position)) this.#pause();
   }
 
-  /**
-   * Gives the client of a stopping server a recent revision to resume from. Without any event, client-go takes a short
-   * watch for a failure and lists again. `unmoved` is the start of a watch that has written nothing.
-   */
-  #finalBookmark(unmoved: number | undefined): void {
-    const { bookmarks, cache, form } = this.#options;
-    const revision = this.#live ? Math.max(this.#position, cache.revision) : unmoved;
-    if (bookmarks && revision !== undefined && !this.#sink.closed.aborted)
-      this.#sink.write(bookmarkLine(form, revision));
+  /** Returns false if the socket is full. */
+  #writeBookmark(revision: number): boolean {
+    const { bookmarks, form } = this.#options;
+    if (!bookmarks || this.#end.aborted) return true;
+    this.#bookmarked = revision;
+    return this.#sink.write(bookmarkLine(form, revision));
   }
 
   async #writeEvents(events: readonly CacheEvent[], stop: CancelSignal): Promise<void> {
@@ -262,6 +291,7 @@ export class Watcher {
       objects.push(seen.object);
       encoders.push((object) => eventLine({ type: seen.type, object }, form, seen.object.isSummary ? object : event));
     });
+    this.#hasSentEvents ||= objects.length > 0;
     onSent(objects.length);
     await this.#writeObjects(objects, (object, index) => [encoders[index]?.(object) as Buffer], stop);
   }

@@ -139,7 +139,7 @@ const MEMBER = settingsSection(
     }),
     'watch-progress-notify-interval': machine({
       type: 'duration',
-      help: 'interval between progress notifications to idle watchers',
+      help: 'interval between progress notifications to idle watchers; each compaction also sends one',
       default: '10m',
     }),
     'busy-poll': machine({

@@ -53,6 +53,7 @@ export class FakeCache implements ResourceCache {
   async ready(): Promise<void> {}
   async waitFor(): Promise<void> {}
   async waitFresh(): Promise<void> {}
+  async refresh(): Promise<void> {}
   close(): void {}
 
   get(namespace: string, name: string): CachedObject | undefined {
