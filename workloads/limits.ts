@@ -1,5 +1,7 @@
 /** Bounds of the workload controllers and the scheduler. */
 export const WORKLOAD_LIMITS = {
+  /** A CronJob's run that is at most this far in the future counts, so that no master with a later clock repeats it. */
+  clockSkewMs: 120_000,
   /** The labels of one object that are indexed. An object with more is compared with every selector. */
   indexedLabels: 64,
   /**

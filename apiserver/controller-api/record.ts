@@ -20,6 +20,8 @@ export interface ControllerRecord {
   readonly watches: readonly Watch[];
   /** A changed key waits this long, so that changes that arrive together cause one call. */
   readonly gatherMs?: number;
+  /** Its delays end at a date, so its waiting keys are reconciled again when the wall clock is set. */
+  readonly followsDate?: boolean;
   /** Called at each start, also when a server becomes the leader again, so that a record can reset its state. */
   readonly begin?: () => void;
   /** Maximum number of a namespace's keys that are reconciled concurrently. With 1, no two calls overlap at all. */
@@ -92,10 +94,22 @@ export interface Tools {
   event(about: EventSubject, facts: EventFacts): void;
   /** Schedules another call of `reconcile` for this key. */
   again(delayMs: number): void;
+  /** Every wait that counts from a stored time uses this. All ages of one call are measured at the same moment. */
+  readonly ageMs: AgeOf;
   readonly features: Features;
   readonly clock: Clock;
   readonly random: Random;
 }
+
+/**
+ * Returns the age of a time that belongs to `object`, given as a timestamp or in Unix milliseconds. It is Infinity for a
+ * missing time. It is never negative and keeps growing, also if a wrong clock wrote the time
+ * (`../controller-runner/ages.ts`).
+ */
+export type AgeOf = (
+  object: { readonly metadata: Pick<ObjectMeta, 'uid'> },
+  time: string | number | null | undefined,
+) => number;
 
 /** A new object: the server adds kind, version, identity and defaults. */
 export type New<T extends Stored> = { readonly metadata: T['metadata'] } & { readonly [K in keyof T]?: Partial<T[K]> };

@@ -66,6 +66,14 @@ export const CONTROLLER_LIMITS = {
   bootstrapWaitMs: 5_000,
   /** A controller waits this long for its own writes to appear in the caches. */
   ownWritesMs: 10_000,
+  /** The wall clock counts as set if it gains or loses this much between two readings. */
+  clockStepMs: 2_000,
+  /** Number of such steps across which a controller knows the age of a stored time. */
+  clockPeriods: 8,
+  /** How often a controller that waits for a date checks whether the clock was set. */
+  clockCheckMs: 5_000,
+  /** The stored times in the future that one controller remembers. A forgotten one counts from the present again. */
+  futureTimesBytes: 16 * 1024 * 1024,
   /** Maximum number of queued events. Further ones are dropped. */
   waitingEvents: 2_000,
   eventConcurrency: 4,

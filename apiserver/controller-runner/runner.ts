@@ -1,10 +1,13 @@
 import { Pacer } from '../../io/pacer.ts';
+import { every } from '../../io/timers.ts';
 import { isConflict, isLeavingNamespace } from '../controller-api/calls.ts';
 import type { Informers, Stored } from '../controller-api/informer.ts';
 import type { ControllerRecord } from '../controller-api/record.ts';
 import { type Key, keyText, type Source, textKey } from '../controller-api/watches.ts';
+import { Ages } from './ages.ts';
 import type { Controller, ControllerServices } from './controller.ts';
 import type { RegistryOf } from './controller-registry.ts';
+import { CONTROLLER_LIMITS } from './limits.ts';
 import type { LocalCalls } from './object-calls.ts';
 import type { SharedCache } from './shared-cache.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -31,6 +34,7 @@ export function controllerOf(
   services: RunnerServices,
   { startsFresh = false } = {},
 ): Controller {
+  const ages = new Ages(services.clock);
   let standby: Promise<Prepared | undefined> | undefined;
   const takeStandby = (): typeof standby => {
     const taken = standby;
@@ -52,7 +56,7 @@ export function controllerOf(
       } finally {
         prepared.end();
       }
-      return run(record, prepared, services);
+      return run(record, prepared, { services, ages });
     },
   };
 }
@@ -84,11 +88,16 @@ async function prepare(record: ControllerRecord, { caches }: RunnerServices): Pr
   return { sources, watched: [...opened].filter((cache) => cache !== undefined), end };
 }
 
+interface Means {
+  readonly services: RunnerServices;
+  readonly ages: Ages;
+}
+
 /** Starts the sources and their queue. Returns a function that stops them. */
-function run(record: ControllerRecord, { sources, watched }: Prepared, services: RunnerServices): () => Promise<void> {
+function run(record: ControllerRecord, { sources, watched }: Prepared, { services, ages }: Means): () => Promise<void> {
   const { name, gatherMs, concurrency } = record;
   const work = (key: string): Promise<void> => {
-    const reconcile = (): Promise<void> => reconcileOnce(record, key, { services, queue, watched });
+    const reconcile = (): Promise<void> => reconcileOnce(record, key, { services, ages, queue, watched });
     return (
       services.guard?.({ controller: name, key, watched, run: reconcile, requeue: () => queue.add(key) }) ?? reconcile()
     );
@@ -104,6 +113,7 @@ function run(record: ControllerRecord, { sources, watched }: Prepared, services:
     },
   });
   record.begin?.();
+  const stopFollowing = record.followsDate ? followDate(queue, { services, ages }) : undefined;
   let initial: Key[] | undefined = [];
   const add = (key: Key): void => {
     if (gatherMs !== undefined) queue.addAfter(keyText(key), gatherMs);
@@ -132,25 +142,33 @@ function run(record: ControllerRecord, { sources, watched }: Prepared, services:
   sweep().catch(onError);
   return async () => {
     isStopped = true;
+    stopFollowing?.();
     for (const stop of stops) stop();
     await queue.close();
   };
 }
 
+/** Ends the delays of a queue whenever the wall clock is set, until the returned function is called. */
+function followDate(queue: WorkQueue, { services, ages }: Means): () => void {
+  let known = ages.countSteps();
+  return every(services.clock, CONTROLLER_LIMITS.clockCheckMs, () => {
+    const steps = ages.countSteps();
+    if (steps > known) queue.addDelayed();
+    known = steps;
+  });
+}
+
 async function reconcileOnce(
   record: ControllerRecord,
   text: string,
-  {
-    services,
-    queue,
-    watched,
-  }: Pick<Prepared, 'watched'> & { readonly services: RunnerServices; readonly queue: WorkQueue },
+  { services, ages, queue, watched }: Means & Pick<Prepared, 'watched'> & { readonly queue: WorkQueue },
 ): Promise<void> {
   let isRepeated = false;
-  const bench = new Workbench(record, services, (delayMs) => {
+  const again = (delayMs: number): void => {
     isRepeated = true;
     queue.addAfter(text, delayMs);
-  });
+  };
+  const bench = new Workbench(record, services, { ages, again });
   const key = textKey(text);
   try {
     await record.reconcile(key, bench);

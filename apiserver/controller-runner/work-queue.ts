@@ -95,6 +95,11 @@ export class WorkQueue {
     this.#timers.set(key, { dueMs, cancel });
   }
 
+  /** Adds all keys that wait for a delay. */
+  addDelayed(): void {
+    for (const key of [...this.#timers.keys()]) this.add(key);
+  }
+
   /** Cancels a long delay of a key if `isObsolete` agrees. Short delays expire by themselves. */
   dropDelay(key: string, isObsolete: () => boolean): void {
     const waiting = this.#timers.get(key);

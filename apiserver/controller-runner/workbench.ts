@@ -3,11 +3,12 @@ import type { Clock } from '../../io/interfaces.ts';
 import { pod as podShape } from '../api/core/pod.ts';
 import { isConflict, isNotFound } from '../controller-api/calls.ts';
 import type { Index, Stored } from '../controller-api/informer.ts';
-import type { Brief, ControllerRecord, EventFacts, EventSubject, New, Tools } from '../controller-api/record.ts';
+import type { AgeOf, Brief, ControllerRecord, EventFacts, EventSubject, New, Tools } from '../controller-api/record.ts';
 import { notFound } from '../errors.ts';
 import type { Features } from '../scheme/features.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
+import type { Ages } from './ages.ts';
 import type { ControllerServices } from './controller.ts';
 import type { EventRecorder } from './events.ts';
 import { API_SERVER } from './identities.ts';
@@ -43,12 +44,20 @@ export class Workbench implements Tools {
   readonly again: (delayMs: number) => void;
   readonly #record: ControllerRecord;
   readonly #services: RunnerServices;
+  readonly #ages: Ages;
+  #ageOf: AgeOf | undefined;
+  readonly ageMs: AgeOf = (object, time) => (this.#ageOf ??= this.#ages.now())(object, time);
   /** The revision that each cache must reach. Infinity means the store's current one. */
   #written = new Map<ObjectSource, number>();
 
-  constructor(record: ControllerRecord, services: RunnerServices, again: (delayMs: number) => void) {
+  constructor(
+    record: ControllerRecord,
+    services: RunnerServices,
+    { ages, again }: { readonly ages: Ages } & Pick<Tools, 'again'>,
+  ) {
     this.#record = record;
     this.#services = services;
+    this.#ages = ages;
     this.again = again;
   }
 
@@ -156,7 +165,10 @@ export class Workbench implements Tools {
   }
 
   as(component: string): Tools {
-    const other = new Workbench({ ...this.#record, component }, this.#services, this.again);
+    const other = new Workbench({ ...this.#record, component }, this.#services, {
+      ages: this.#ages,
+      again: this.again,
+    });
     other.#written = this.#written;
     return other;
   }

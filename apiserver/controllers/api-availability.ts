@@ -8,7 +8,7 @@ import { type EndpointSlice, endpointSlice } from '../api/discovery/endpoint-sli
 import { LOCAL_PORT, simulatedServiceText } from '../api/simulation.ts';
 import { isConflict, isNotFound, unless } from '../controller-api/calls.ts';
 import type { Informers } from '../controller-api/informer.ts';
-import { type ControllerRecord, defineController } from '../controller-api/record.ts';
+import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
 import { each, ifServed, type Key, keyOf, relatedByName } from '../controller-api/watches.ts';
 import { timestamp } from '../registry/object-meta.ts';
 
@@ -48,18 +48,16 @@ export const apiAvailability = ({
       };
       if (!isReported(api, found))
         await unless(tools.update(apiService, api, change, { subresource: 'status' }), isGoneOrChanged);
-      tools.again(
-        found.reason === 'FailedDiscoveryCheck' ? backoffMs(api, tools.clock.wallMs()) : AGGREGATION_LIMITS.recheckMs,
-      );
+      tools.again(found.reason === 'FailedDiscoveryCheck' ? backoffMs(api, tools) : AGGREGATION_LIMITS.recheckMs);
     },
   });
 
 /** Returns a delay that grows with the outage: a short one must not block discovery and namespace deletion for long. */
-function backoffMs({ status }: APIService, nowMs: number): number {
-  const since = status.conditions?.find(
+function backoffMs(api: APIService, { ageMs }: Tools): number {
+  const since = api.status.conditions?.find(
     (one) => one.type === 'Available' && one.status === 'False',
   )?.lastTransitionTime;
-  const outageMs = since ? nowMs - Date.parse(since) : 0;
+  const outageMs = since ? ageMs(api, since) : 0;
   return Math.min(Math.max(outageMs, AGGREGATION_LIMITS.firstRecheckMs), AGGREGATION_LIMITS.recheckMs);
 }
 

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { sleep } from '../../io/timers.ts';
 import { type Lease, leases } from '../api/coordination/lease.ts';
 import { isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import { Ages } from '../controller-runner/ages.ts';
 import type { ControllerServices } from '../controller-runner/controller.ts';
 import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import type { KubeObject } from '../scheme/json.ts';
@@ -21,6 +22,7 @@ export async function keepIdentityLease(
   signal: AbortSignal,
 ): Promise<void> {
   const holderIdentity = `${serverIdOf(hostname)}_${services.random.uuid()}`;
+  const ages = new Ages(services.clock);
   let isFailing = false;
   const report = (error: unknown): void => {
     if (!isFailing && !signal.aborted) services.onError("maintaining the API servers' Leases", error);
@@ -32,7 +34,7 @@ export async function keepIdentityLease(
   };
   const repeat = async (): Promise<void> => {
     while (!signal.aborted) {
-      await deleteExpired(services).catch(report);
+      await deleteExpired(services, ages).catch(report);
       await sleep(services.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, signal);
       await attempt().catch(report);
     }
@@ -73,13 +75,14 @@ async function renew({ registry, clock }: ControllerServices, hostname: string, 
   await registry.update(leases, NAMESPACE, name, renewed, { allowCreate: true });
 }
 
-async function deleteExpired({ registry, clock }: ControllerServices): Promise<void> {
+async function deleteExpired({ registry }: ControllerServices, ages: Ages): Promise<void> {
   const cache = registry.cache(leases);
   await cache.ready();
+  const ageMs = ages.now();
   for (const cached of cache.listReadable(NAMESPACE)) {
     if (cached.labels[LABEL] !== COMPONENT) continue;
     const { metadata, spec } = cached.object() as Lease;
-    if (Date.parse(spec.renewTime ?? '') + 1000 * (spec.leaseDurationSeconds ?? 0) >= clock.wallMs()) continue;
+    if (ageMs({ metadata }, spec.renewTime) <= 1000 * (spec.leaseDurationSeconds ?? 0)) continue;
     const preconditions = { resourceVersion: metadata.resourceVersion ?? '' };
     await unless(
       registry.delete(leases, NAMESPACE, cached.name, { preconditions }),

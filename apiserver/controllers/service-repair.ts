@@ -13,6 +13,7 @@ import type { CachedObject } from '../cache/types.ts';
 import { isAlreadyThere, unless } from '../controller-api/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
 import { atStart, changesOf, ifServed, type Key, keyOf } from '../controller-api/watches.ts';
+import { Ages } from '../controller-runner/ages.ts';
 import type { ControllerServices } from '../controller-runner/controller.ts';
 import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 
@@ -26,6 +27,7 @@ export class ServiceRepair {
   readonly #ips: ClusterIps;
   readonly #ports: NodePorts;
   readonly #clock: Clock;
+  readonly #ages: Ages;
   /** How many runs in a row have found a port without a Service. */
   readonly #leaks = new Map<number, number>();
 
@@ -37,6 +39,7 @@ export class ServiceRepair {
     this.#ips = pools.ips;
     this.#ports = pools.ports;
     this.#clock = pools.clock;
+    this.#ages = new Ages(pools.clock);
   }
 
   /** Runs one full pass. Errors: ApiError from the store. */
@@ -76,11 +79,11 @@ export class ServiceRepair {
           onError(`Service ${owner.namespace}/${owner.name} has the address ${name} of another object`, undefined);
       }
     }
+    const ageMs = this.#ages.now();
     for (const address of addresses) {
-      const { name = '', labels, creationTimestamp = '' } = address.metadata;
-      const ageMs = this.#clock.wallMs() - Date.parse(creationTimestamp);
+      const { name = '', labels, creationTimestamp } = address.metadata;
       if (owners.has(name) || labels?.[MANAGED_BY.key] !== MANAGED_BY.value) continue;
-      if (ageMs < CONTROLLER_LIMITS.claimGraceMs) continue;
+      if (ageMs(address, creationTimestamp) < CONTROLLER_LIMITS.claimGraceMs) continue;
       const parent = address.spec.parentRef ?? {};
       await this.#ips.release(name, { namespace: parent.namespace ?? '', name: parent.name ?? '' });
     }

@@ -73,7 +73,7 @@ async function advance(services: Services, tools: Tools, run: Run): Promise<void
   const versions = services.catalog.versionsOf(migration.spec.resource.group, migration.spec.resource.resource);
   const definition = versions.find(({ version, storageVersion }) => version === storageVersion) ?? versions[0];
   if (definition === undefined) {
-    const ageMs = tools.clock.wallMs() - Date.parse(migration.metadata.creationTimestamp ?? '');
+    const ageMs = tools.ageMs(migration, migration.metadata.creationTimestamp);
     if (ageMs < CONTROLLER_LIMITS.migratedResourceMs) return tools.again(CONTROLLER_LIMITS.migrationRetryMs);
     return finish(tools, run, 'resource does not exist in discovery');
   }

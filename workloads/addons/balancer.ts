@@ -49,7 +49,8 @@ function probedBy({ metadata, spec }: Pod): string | undefined {
 }
 
 /** Reports whether the Pod's startup probe keeps failing on a ready node. Schedules another call while it may. */
-function isStuck(tools: Tools, { spec, status }: Pod): boolean {
+function isStuck(tools: Tools, pod: Pod): boolean {
+  const { spec, status } = pod;
   const container = status.containerStatuses?.find(({ name }) => name === 'kube-proxy');
   const since = container?.state?.running?.startedAt;
   if (container?.started !== false || !since) return false;
@@ -57,7 +58,7 @@ function isStuck(tools: Tools, { spec, status }: Pod): boolean {
   if (host === undefined || !isNodeReady(host)) return false;
   // A node that has just returned has not yet reported its Pods.
   const readySince = readyCondition(host)?.lastTransitionTime ?? since;
-  const leftMs = Math.max(Date.parse(since), Date.parse(readySince)) + UNREACHABLE_MS - tools.clock.wallMs();
+  const leftMs = UNREACHABLE_MS - Math.min(tools.ageMs(pod, since), tools.ageMs(host, readySince));
   if (leftMs > 0) tools.again(leftMs);
   return leftMs <= 0;
 }

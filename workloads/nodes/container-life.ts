@@ -19,6 +19,8 @@ export interface Setting {
   readonly behaviour: Behaviour;
   readonly role: 'init' | 'sidecar' | 'main';
   readonly nowMs: number;
+  /** Returns the age of one of the Pod's times. */
+  readonly ageMs: (timeMs: number) => number;
   /** Returns the reason why a container cannot be created, such as a missing Secret. */
   readonly configError?: ((container: Container) => string | undefined) | undefined;
   /** The exact start times of the Pod's containers, by their IDs, because `startedAt` has whole seconds. */
@@ -56,14 +58,14 @@ export const hasRun = ({ state, lastState }: ContainerStatus): boolean =>
 export function stepOf(container: Container, before: ContainerStatus, setting: Setting): Step {
   if (before.state.terminated !== undefined) return { status: before, nextMs: NEVER };
   if (!hasRun(before)) return pullAndStart(container, setting, { restarts: 0, lastState: {} });
-  const { behaviour, nowMs } = setting;
+  const { behaviour, nowMs, ageMs } = setting;
   const restarts = before.restartCount + 1;
   const hasNewImage = (container.image ?? '') !== before.image;
   if (before.state.running === undefined) {
     const attempt = { restarts, lastState: before.lastState };
     if (hasNewImage || before.state.waiting?.reason !== 'CrashLoopBackOff')
       return pullAndStart(container, setting, attempt);
-    const leftMs = msOf(before.lastState.terminated?.finishedAt) + pauseMs(behaviour, restarts) - nowMs;
+    const leftMs = pauseMs(behaviour, restarts) - ageMs(msOf(before.lastState.terminated?.finishedAt));
     return leftMs > 0 ? { status: before, nextMs: leftMs } : start(container, setting, attempt);
   }
   if (hasNewImage || isResizedByRestart(container, before))
@@ -71,14 +73,14 @@ export function stepOf(container: Container, before: ContainerStatus, setting: S
       restarts,
       lastState: terminated(before, 0, nowMs).state,
     });
-  const ranMs = nowMs - (setting.startedMs?.get(before.containerID) ?? msOf(before.state.running.startedAt));
+  const ranMs = ageMs(setting.startedMs?.get(before.containerID) ?? msOf(before.state.running.startedAt));
   const plan = planOf(container, setting, before.restartCount);
   if (ranMs < plan.runMs) return run(container, before, { plan, ranMs });
   return exit(container, before, { ...setting, exitCode: plan.exitCode });
 }
 
 function pullAndStart(container: Container, setting: Setting, attempt: Attempt): Step {
-  const { pod, behaviour, nowMs } = setting;
+  const { pod, behaviour, ageMs } = setting;
   const { restarts, lastState } = attempt;
   const wait = (reason: string, message: string, nextMs = NEVER): Step => ({
     status: { ...statusOf(container, { waiting: { reason, message } }, Math.max(0, restarts - 1)), lastState },
@@ -86,8 +88,9 @@ function pullAndStart(container: Container, setting: Setting, attempt: Attempt):
   });
   const { imageError } = settingsFor(container, setting, restarts);
   if (imageError !== undefined) {
-    const pulledMs = msOf(lastState.terminated?.finishedAt) || msOf(pod.status.startTime) + behaviour.startMs;
-    const leftMs = pulledMs + PULL_ERROR_MS - nowMs;
+    const endedMs = msOf(lastState.terminated?.finishedAt);
+    const pulledAgoMs = endedMs ? ageMs(endedMs) : ageMs(msOf(pod.status.startTime)) - behaviour.startMs;
+    const leftMs = PULL_ERROR_MS - pulledAgoMs;
     const failure = `failed to pull image ${JSON.stringify(container.image ?? '')}: ${imageError}`;
     if (leftMs > 0) return wait('ErrImagePull', failure, leftMs);
     return wait('ImagePullBackOff', `${pullPause(container.image)}: ErrImagePull: ${failure}`);

@@ -117,7 +117,7 @@ export class Kubelet {
       const dueMs = Date.parse(deletionTimestamp ?? '') || when.nowMs;
       const deletedMs = this.#deletedMs.get(uid) ?? Math.min(when.nowMs, dueMs - graceMs + 999);
       this.#deletedMs.set(uid, deletedMs);
-      const leftMs = deletedMs + Math.min(graceMs, behaviourOf(pod).stopMs) - when.nowMs;
+      const leftMs = Math.min(graceMs, behaviourOf(pod).stopMs) - tools.ageMs(pod, deletedMs);
       if (leftMs > 0) return tools.again(leftMs);
       if (finalizers.length > 0) await changeStatus(tools, pod, (one) => stopped(one, when));
     }
@@ -164,6 +164,7 @@ export class Kubelet {
     };
     return {
       place: this.#placeOf(pod),
+      ageMs: (timeMs) => tools.ageMs(pod, timeMs),
       outcomeOf: this.#commands.outcomeOf,
       entryPointMs: this.#node.entryPointMs,
       acceptedMs: this.#acceptedMs.get(pod.metadata.uid),

@@ -123,7 +123,8 @@ async function renew(tools: Tools, { metadata: { name = '', uid = '' } }: Node, 
   const renewTime = `${new Date(nowMs).toISOString().slice(0, -1)}000Z`;
   const known = tools.get(leaseShape, LEASES, name);
   if (known !== undefined) {
-    if (nowMs - (Date.parse(known.spec.renewTime ?? '') || 0) < NODE_LIMITS.freshMs) return;
+    // A time in the future comes from a wrong clock.
+    if (Math.abs(nowMs - (Date.parse(known.spec.renewTime ?? '') || 0)) < NODE_LIMITS.freshMs) return;
     await tools.update<Lease>(leaseShape, known, ({ spec }) => {
       spec.holderIdentity = name;
       spec.leaseDurationSeconds = NODE_LIMITS.leaseSeconds;

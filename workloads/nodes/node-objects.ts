@@ -117,7 +117,7 @@ export const healthyConditions = (before: readonly NodeCondition[], now: string)
   });
 
 /**
- * Reports whether the node must post its status again: it is not ready, or a period has ended since it last did.
+ * Reports whether the node must post its status again: it is not ready, or it last did in another period.
  * Periods end at `phaseMs`, so that nodes do not all post together; like condition times, it is in whole seconds.
  */
 export function needsHeartbeat(
@@ -126,5 +126,5 @@ export function needsHeartbeat(
 ): boolean {
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const periodOf = (ms: number): number => Math.floor((ms - phaseMs) / everyMs);
-  return ready?.status !== 'True' || periodOf(nowMs) > periodOf(Date.parse(ready.lastHeartbeatTime ?? '') || 0);
+  return ready?.status !== 'True' || periodOf(nowMs) !== periodOf(Date.parse(ready.lastHeartbeatTime ?? '') || 0);
 }

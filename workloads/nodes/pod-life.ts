@@ -14,7 +14,9 @@ export interface Moment {
 }
 
 /** The facts about a Pod that only its node knows. */
-export interface Circumstances extends When, Pick<Setting, 'configError' | 'entryPointMs' | 'outcomeOf' | 'startedMs'> {
+export interface Circumstances
+  extends When,
+    Pick<Setting, 'ageMs' | 'configError' | 'entryPointMs' | 'outcomeOf' | 'startedMs'> {
   /** The time at which the node accepted the Pod, if known more exactly than from `startTime`, which has whole seconds. */
   readonly acceptedMs?: number | undefined;
   /** Called before the first container starts. Returns false while a volume cannot be mounted. */
@@ -26,7 +28,7 @@ export interface Circumstances extends When, Pick<Setting, 'configError' | 'entr
  * a pure function of the previous status and the time, so another server can take over at any moment.
  */
 export function lifeAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Moment {
-  const leftMs = untilDeadlineMs(pod, when.nowMs) ?? NEVER;
+  const leftMs = untilDeadlineMs(pod, when) ?? NEVER;
   if (leftMs === 0) return { status: { ...stopped(pod, when), ...TOO_LONG }, nextMs: undefined };
   const { status, nextMs: changeMs = NEVER } = containersAt(pod, behaviour, when);
   const soonestMs = Math.min(leftMs, changeMs);
@@ -48,10 +50,10 @@ const TOO_LONG = {
 };
 
 /** Returns the milliseconds until the Pod's `activeDeadlineSeconds` have passed, if it has any. */
-function untilDeadlineMs({ spec, status }: Pod, nowMs: number): number | undefined {
+function untilDeadlineMs({ spec, status }: Pod, { ageMs }: Circumstances): number | undefined {
   const { activeDeadlineSeconds: seconds } = spec;
   if (seconds === undefined || !status.startTime) return undefined;
-  return Math.max(0, msOf(status.startTime) + Number(seconds) * 1000 - nowMs);
+  return Math.max(0, Number(seconds) * 1000 - ageMs(msOf(status.startTime)));
 }
 
 /** Reports whether any container of a Pod runs or has run. */
@@ -61,10 +63,10 @@ const hasStarted = ({ initContainerStatuses = [], containerStatuses = [] }: PodS
 /** Advances the init containers in their order, and the main containers once all of those have passed. */
 function containersAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Moment {
   const { status, spec } = pod;
-  const { nowMs } = when;
+  const { ageMs } = when;
   if (!status.startTime) {
     const pending = podStatusOf(pod, containersOf(pod), when);
-    const waitedMs = nowMs - (when.acceptedMs ?? nowMs);
+    const waitedMs = when.acceptedMs === undefined ? 0 : ageMs(when.acceptedMs);
     // A kubelet that is behind with its reports sends only the latest status.
     const isLate = behaviour.startMs > 0 && waitedMs >= behaviour.startMs;
     if (isLate) return containersAt({ ...pod, status: pending }, behaviour, when);
@@ -73,7 +75,7 @@ function containersAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Mome
   if (!hasStarted(status)) {
     // Another writer has set the phase.
     if (status.phase !== 'Pending') return { status, nextMs: undefined };
-    const leftMs = (when.acceptedMs ?? msOf(status.startTime)) + behaviour.startMs - nowMs;
+    const leftMs = behaviour.startMs - ageMs(when.acceptedMs ?? msOf(status.startTime));
     if (leftMs > 0 || when.canMount?.() === false)
       return { status: podStatusOf(pod, containersOf(pod, status), when), nextMs: leftMs > 0 ? leftMs : undefined };
   }

@@ -154,7 +154,7 @@ class PodRunner {
     const key = keyOf(pod);
     const isNew = !pod.status.startTime;
     const { nodeName = '' } = pod.spec;
-    if (isNew) this.#file?.reread(tools.clock.wallMs());
+    if (isNew) this.#file?.reread(tools.clock.nowMs());
     const rules = this.#file?.rules ?? [];
     // The change of the annotations causes another pass.
     if (needsAnnotations(tools, pod, rules)) return annotate(tools, pod, rules);
@@ -175,7 +175,7 @@ class PodRunner {
     const file = this.#file;
     if (file === undefined) return;
     tools.again(NODE_LIMITS.rereadMs);
-    file.reread(tools.clock.wallMs());
+    file.reread(tools.clock.nowMs());
     if (this.#applied !== undefined && this.#applied !== file.rules)
       for (const pod of tools.list(podShape)) if (this.#kubeletOf(pod.spec.nodeName)) this.#wake(keyOf(pod));
     this.#applied = file.rules;

@@ -25,14 +25,15 @@ export interface TestCluster extends ControllerServices {
   close(): Promise<void>;
 }
 
-export function testCluster(kv: MemoryKv = new MemoryKv()): TestCluster {
+/** `wallMs` gives the times that the registry stores. */
+export function testCluster(kv: MemoryKv = new MemoryKv(), wallMs = () => clock.wallMs()): TestCluster {
   const catalog = new Catalog();
   catalog.replace([], [...builtInResources({ ...echoServices, customResourceDefinitions: crdStrategy }), ...widgets]);
   const errors: string[] = [];
   const onError = (what: string, error: unknown): void => void errors.push(`${what}: ${String(error)}`);
   const store = new ObjectStore(kv, { clock });
   const caches = new CachePool({ store, catalog, clock, random, onError });
-  const registry = new StoreRegistry({ store, caches, admission: noAdmission, clock, random });
+  const registry = new StoreRegistry({ store, caches, admission: noAdmission, clock: { ...clock, wallMs }, random });
   const stops: (() => Promise<void>)[] = [];
   return {
     kv,

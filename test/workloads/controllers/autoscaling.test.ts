@@ -38,7 +38,14 @@ describe('how many replicas a load needs', () => {
       ),
     );
     return proposeReplicas(
-      { ...settings, pods, desired: pods.length, observed: pods.length, tolerances, nowMs },
+      {
+        ...settings,
+        pods,
+        desired: pods.length,
+        observed: pods.length,
+        tolerances,
+        ageMs: (_, time) => nowMs - Number(time),
+      },
       samples,
       half,
     ).replicas;

@@ -55,7 +55,7 @@ test('a DaemonSet keeps one Pod on each node that fits, and updates within its l
     ['until the others are available', surging, 'a.new b.new t.old', '-t.old'],
   ] as const) {
     const homes = homesOf(set, ['a', 'b', 't'].map(nodeOf), pods.split(' ').map(podOf));
-    const { create, remove, ended } = planOf({ set, homes, hash: 'new', nowMs: 0 });
+    const { create, remove, ended } = planOf({ set, homes, hash: 'new', ageMs: () => 0 });
     const marked = (mark: string, objects: readonly (Node | Pod)[]): string[] =>
       objects.map(({ metadata }) => `${mark}${metadata.name}`);
     assert.equal([...marked('+', create), ...marked('-', remove), ...marked('!', ended)].join(' '), expected, why);

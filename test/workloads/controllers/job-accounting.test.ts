@@ -126,7 +126,7 @@ test('failures whose pause is over are replaced in batches, with one call betwee
       metadata: { uid: `${ms}`, creationTimestamp: '1970-01-01T00:00:01Z' },
       status: { phase: 'Failed' },
     };
-    return backoff.observe(job, [failed], ms);
+    return backoff.observe(job, [failed], { nowMs: ms, ageMs: (_, time) => ms - Number(time) });
   };
   assert.deepEqual([50_000, 50_500, 51_100, 51_200].map(failAt), [51_000, 51_000, 51_000, 52_200]);
 });
@@ -177,6 +177,7 @@ test('an index that succeeded before a scale-down counts its failures when it ru
 
 test('a Pod that vanishes uncounted is replaced after a second', () => {
   const backoff = new JobBackoff();
-  const observe = (active: number, ms: number) => backoff.observe({ metadata: {}, status: { active } } as Body, [], ms);
+  const observe = (active: number, ms: number) =>
+    backoff.observe({ metadata: {}, status: { active } } as Body, [], { nowMs: ms, ageMs: () => 0 });
   assert.deepEqual([observe(1, 5_000), observe(0, 5_100)], [6_000, 6_000]);
 });

@@ -292,7 +292,10 @@ test('another unit for the same amount starts no rollout', async (t) => {
 test('a Deployment that loses a Pod after its rollout does not poll its deadline', () => {
   const status: Body = { conditions: [{ type: 'Progressing', reason: 'NewReplicaSetAvailable' }] };
   const one: Body = { metadata: {}, spec: { replicas: 1, progressDeadlineSeconds: 1 }, status };
-  assert.equal(untilDeadlineMs(one, status, 9_000), undefined);
+  assert.equal(
+    untilDeadlineMs(one, status, () => 9_000),
+    undefined,
+  );
 });
 
 test("a StatefulSet warns that its retention policy ignores another controller's claim", async (t) => {

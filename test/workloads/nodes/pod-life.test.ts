@@ -23,7 +23,8 @@ function lifeOf(spec: Pod['spec'], annotations: Record<string, string> = {}): (s
     `${state.waiting?.reason ?? state.terminated?.exitCode ?? 'running'}${'+'.repeat(restartCount)}`;
   return (second) => {
     for (; now <= second; now++)
-      for (let i = 0; i < 3; i++) pod.status = lifeAt(pod, behaviourOf(pod), { place, nowMs: now * 1000 }).status;
+      for (let i = 0; i < 3; i++)
+        pod.status = lifeAt(pod, behaviourOf(pod), { place, nowMs: now * 1000, ageMs: (ms) => now * 1000 - ms }).status;
     const { phase, conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status;
     const holds = conditions.filter(({ type, status }) => /^(Initialized|Ready)$/.test(type) && status === 'True');
     const states = [...initContainerStatuses, ...containerStatuses].map(summary);

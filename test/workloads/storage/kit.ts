@@ -36,17 +36,27 @@ const RESOURCES = {
   revision: 'controllerrevisions.apps',
   replicaSet: 'replicasets.apps',
   statefulSet: 'statefulsets.apps',
+  lease: 'leases.coordination.k8s.io',
+  budget: 'poddisruptionbudgets.policy',
+  serviceCidr: 'servicecidrs.networking.k8s.io',
   deviceClass: 'deviceclasses.resource.k8s.io',
   resourceSlice: 'resourceslices.resource.k8s.io',
   resourceClaim: 'resourceclaims.resource.k8s.io',
 };
 type Kind = keyof typeof RESOURCES;
 
-/** Returns a registry whose controllers run on a manual clock. Each write returns when they have reacted to it. */
-export function storageCluster(t: TestContext, recordsOf: (clock: ManualClock) => readonly ControllerRecord[]) {
-  const cluster = testCluster();
-  const { registry, catalog, kv } = cluster;
+/**
+ * Returns a registry whose controllers run on a manual clock. Each write returns when they have reacted to it. With
+ * `sharesClock`, the registry stores the times of that clock too.
+ */
+export function storageCluster(
+  t: TestContext,
+  recordsOf: (clock: ManualClock) => readonly ControllerRecord[],
+  { sharesClock = false } = {},
+) {
   const clock = new ManualClock(Date.now());
+  const cluster = testCluster(undefined, sharesClock ? () => clock.wallMs() : undefined);
+  const { registry, catalog, kv } = cluster;
   const registryOf = controllerRegistries({ ...cluster, authorizer: alwaysAllow, audit: undefined });
   const events: string[] = [];
   const record = ({ metadata }: EventSubject, _: string, { reason }: EventFacts): void =>
@@ -68,6 +78,7 @@ export function storageCluster(t: TestContext, recordsOf: (clock: ManualClock) =
   return {
     /** The object's name and the reason of each event. */
     events,
+    clock,
     advance,
     stop,
     /** Starts the controllers without any state in memory, as a new leader does. */

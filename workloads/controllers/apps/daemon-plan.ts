@@ -1,6 +1,7 @@
 import type { DaemonSet } from '../../../apiserver/api/apps/daemon-set.ts';
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { AgeOf } from '../../../apiserver/controller-api/record.ts';
 import { hasEnded, isActive, isAvailable, isReady } from '../core/pod-state.ts';
 import { byHomeOf, isUpdated, mayRunOn, mayStayOn } from './daemon-pods.ts';
 import { scaled } from './deployment-sizes.ts';
@@ -19,7 +20,7 @@ export interface Scene {
   readonly set: DaemonSet;
   readonly homes: readonly Home[];
   readonly hash: string;
-  readonly nowMs: number;
+  readonly ageMs: AgeOf;
 }
 
 /** The nodes that get a Pod, and the Pods to delete. Deletion of the `ended` ones is subject to a back-off. */
@@ -78,8 +79,8 @@ interface Pair extends Omit<Home, 'pods'> {
   readonly old: Pod | undefined;
 }
 
-const serves = ({ set, nowMs }: Scene, pod: Pod | undefined): boolean =>
-  pod !== undefined && isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs);
+const serves = ({ set, ageMs }: Scene, pod: Pod | undefined): boolean =>
+  pod !== undefined && isAvailable(pod, set.spec.minReadySeconds ?? 0, ageMs);
 
 /** Deletes the old Pods that are unavailable, and others while fewer than `allowed` nodes are. */
 function removeBeforeAdding(

@@ -42,15 +42,14 @@ export function daemonSetController(): ControllerRecord {
         .slice(0, -1)
         .filter((one) => !one.metadata.deletionTimestamp && hasTemplate(one, set.spec.template));
       if (twins.length > 0) return mergeRevisions(tools, twins, { pods, hash });
-      const nowMs = tools.clock.wallMs();
-      const scene = { set, homes: homesOf(set, tools.list(nodeShape), pods), hash, nowMs };
+      const scene = { set, homes: homesOf(set, tools.list(nodeShape), pods), hash, ageMs: tools.ageMs };
       const isDeleted = Boolean(set.metadata.deletionTimestamp);
       const failure = isDeleted ? undefined : await failureOf(manage(tools, scene, { pods, backoff }));
       await writeStatus(tools, scene);
       const inUse = new Set([hash, ...pods.map((pod) => pod.metadata.labels?.[REVISION_HASH])]);
       const idle = revisions.filter((one) => !inUse.has(hashOf(one)));
       await forgetRevisions(tools, set, { idle, counted: revisions.length - 1 });
-      wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
+      wakeWhenAvailable(tools, pods, set.spec.minReadySeconds);
       if (failure !== undefined) throw failure;
     },
   });
@@ -114,11 +113,11 @@ function mayReplace(
 }
 
 /** The oldest Pod of a node stands for it. */
-async function writeStatus(tools: Tools, { set, homes, hash, nowMs }: Scene): Promise<void> {
+async function writeStatus(tools: Tools, { set, homes, hash, ageMs }: Scene): Promise<void> {
   const wanted = homes.filter((home) => home.wanted);
   const count = (holds: (pod: Pod) => boolean): number =>
     wanted.filter(({ pods: [oldest] }) => oldest !== undefined && holds(oldest)).length;
-  const available = count((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs));
+  const available = count((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, ageMs));
   const status: DaemonSetStatus = {
     ...set.status,
     observedGeneration: set.metadata.generation,

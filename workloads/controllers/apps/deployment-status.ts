@@ -1,6 +1,7 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus } from '../../../apiserver/api/apps/deployment.ts';
 import type { ReplicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import type { AgeOf } from '../../../apiserver/controller-api/record.ts';
 import { type Features, isAvailable } from '../../../apiserver/scheme/features.ts';
 import { clampInt32 } from '../int32.ts';
 import { availableIn, isComplete, maxUnavailable, replicasOf, wantedIn } from './deployment-sizes.ts';
@@ -66,6 +67,10 @@ interface Moment {
   readonly features: Features;
 }
 
+interface Timed {
+  readonly ageMs: AgeOf;
+}
+
 /** Returns the status summed over the ReplicaSets. */
 export function countedStatus(
   deployment: Deployment,
@@ -115,7 +120,11 @@ export function countedStatus(
 }
 
 /** Like `countedStatus`, with the progress of the rollout. */
-export function rolloutStatus(deployment: Deployment, sets: readonly ReplicaSet[], at: Moment): DeploymentStatus {
+export function rolloutStatus(
+  deployment: Deployment,
+  sets: readonly ReplicaSet[],
+  at: Moment & Timed,
+): DeploymentStatus {
   const status = countedStatus(deployment, sets, at);
   if (hasDeadline(deployment)) noteProgress(deployment, status, at);
   else removeCondition(status, 'Progressing');
@@ -135,7 +144,7 @@ export function rolloutStatus(deployment: Deployment, sets: readonly ReplicaSet[
 function noteProgress(
   deployment: Deployment,
   status: DeploymentStatus,
-  { newest, nowMs }: { readonly newest: ReplicaSet | undefined; readonly nowMs: number },
+  { newest, nowMs, ageMs }: Moment & Timed,
 ): void {
   const before = conditionOf(deployment.status, 'Progressing');
   // The last rollout is complete, so later changes are not progress of a new one.
@@ -149,7 +158,7 @@ function noteProgress(
   } else if (hasProgressed(deployment.status, status)) {
     const facts = { type, status: 'True', reason: 'ReplicaSetUpdated', message: `${subject} is progressing.` } as const;
     setCondition(status, facts, { nowMs, renew: true });
-  } else if (isTimedOut(deployment, status, nowMs)) {
+  } else if (isTimedOut(deployment, status, ageMs)) {
     const message = `${subject} has timed out progressing.`;
     setCondition(status, { type, status: 'False', reason: TIMED_OUT, message }, { nowMs });
   }
@@ -162,20 +171,20 @@ function hasProgressed(before: DeploymentStatus, now: DeploymentStatus): boolean
   return more('updatedReplicas') || old(now) < old(before) || more('readyReplicas') || more('availableReplicas');
 }
 
-function isTimedOut(deployment: Deployment, status: DeploymentStatus, nowMs: number): boolean {
+function isTimedOut(deployment: Deployment, status: DeploymentStatus, ageMs: AgeOf): boolean {
   const condition = conditionOf(status, 'Progressing');
   if (condition === undefined || condition.reason === AVAILABLE) return false;
-  return condition.reason === TIMED_OUT || deadlineMs(deployment, condition) < nowMs;
+  return condition.reason === TIMED_OUT || leftMs(deployment, condition, ageMs) < 0;
 }
 
-const deadlineMs = ({ spec }: Deployment, { lastUpdateTime }: DeploymentCondition): number =>
-  (Date.parse(lastUpdateTime ?? '') || 0) + (spec.progressDeadlineSeconds ?? 0) * 1000;
+const leftMs = (deployment: Deployment, { lastUpdateTime }: DeploymentCondition, ageMs: AgeOf): number =>
+  (deployment.spec.progressDeadlineSeconds ?? 0) * 1000 - ageMs(deployment, lastUpdateTime);
 
 /** Returns the time until a stalled rollout's deadline must be checked, or undefined if no check is needed. */
-export function untilDeadlineMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
+export function untilDeadlineMs(deployment: Deployment, status: DeploymentStatus, ageMs: AgeOf): number | undefined {
   const condition = conditionOf(deployment.status, 'Progressing');
   if (!hasDeadline(deployment) || condition === undefined) return undefined;
   if (isComplete(deployment, status) || condition.reason === TIMED_OUT || condition.reason === AVAILABLE)
     return undefined;
-  return Math.max(0, deadlineMs(deployment, condition) - nowMs) + 1_000;
+  return Math.max(0, leftMs(deployment, condition, ageMs)) + 1_000;
 }

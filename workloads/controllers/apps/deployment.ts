@@ -158,10 +158,10 @@ function writeCounts(tools: Tools, one: Deployment, { newest, all }: Revisions):
 }
 
 async function writeProgress(tools: Tools, one: Deployment, { newest, all }: Revisions): Promise<void> {
-  const nowMs = tools.clock.wallMs();
-  const status = rolloutStatus(one, all, { newest, nowMs, features: tools.features });
+  const { clock, ageMs, features } = tools;
+  const status = rolloutStatus(one, all, { newest, nowMs: clock.wallMs(), ageMs, features });
   if (!same(status, one.status)) return writeStatus(tools, { ...one, status });
-  const waitMs = untilDeadlineMs(one, status, nowMs);
+  const waitMs = untilDeadlineMs(one, status, ageMs);
   if (waitMs !== undefined) tools.again(waitMs);
 }
 

@@ -60,15 +60,14 @@ export function replicasController<T extends Replicated>(facts: ReplicasFacts<T>
       const isCounted =
         countsTerminating && hasFeature(tools.features, { gate: 'DeploymentReplicaSetTerminatingReplicas' });
       const terminating = isCounted ? pods.filter(isTerminating).length : undefined;
-      const nowMs = tools.clock.wallMs();
-      const status = statusOf(set, { active, terminating, failure }, nowMs);
+      const status = statusOf(set, { active, terminating, failure }, tools);
       if (!same(status, set.status))
         await unless(
           tools.update<T>(shape, set, (draft) => void (draft.status = status), { subresource: 'status' }),
           isNotFound,
         );
       if (failure !== undefined && !isLeavingNamespace(failure)) throw failure;
-      wakeWhenAvailable(tools, active, { minReadySeconds: set.spec.minReadySeconds, nowMs });
+      wakeWhenAvailable(tools, active, set.spec.minReadySeconds);
     },
   });
 }
@@ -110,7 +109,7 @@ function relatedPods<T extends Replicated>(tools: Tools, shape: Shape<T>, set: T
 function statusOf(
   { spec, status, metadata }: Replicated,
   found: { readonly active: readonly Pod[]; readonly terminating: number | undefined; readonly failure: unknown },
-  nowMs: number,
+  { clock, ageMs }: Tools,
 ): ReplicaSetStatus {
   const { active, terminating, failure } = found;
   const labels = { matchLabels: spec.template?.metadata.labels ?? {} };
@@ -119,11 +118,16 @@ function statusOf(
     replicas: active.length,
     fullyLabeledReplicas: active.filter((one) => selects(labels, one.metadata.labels)).length,
     readyReplicas: ready.length,
-    availableReplicas: ready.filter((one) => isAvailable(one, spec.minReadySeconds ?? 0, nowMs)).length,
+    availableReplicas: ready.filter((one) => isAvailable(one, spec.minReadySeconds ?? 0, ageMs)).length,
     ...(terminating === undefined ? {} : { terminatingReplicas: terminating }),
     observedGeneration: metadata.generation,
   };
-  const conditions = conditionsOf(status.conditions ?? [], active.length - (spec.replicas ?? 1), failure, nowMs);
+  const conditions = conditionsOf(
+    status.conditions ?? [],
+    active.length - (spec.replicas ?? 1),
+    failure,
+    clock.wallMs(),
+  );
   if (conditions.length > 0) next.conditions = conditions;
   // Omit zeros, as the stored form does.
   for (const count of ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const)

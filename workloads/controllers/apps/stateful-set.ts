@@ -62,8 +62,7 @@ export const statefulSetController = defineController({
     const inUse = new Set([scene.current.metadata.name, scene.update.metadata.name, ...pods.map(revisionOf)]);
     const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.name));
     await forgetRevisions(tools, set, { idle, counted: idle.length });
-    const nowMs = tools.clock.wallMs();
-    wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
+    wakeWhenAvailable(tools, pods, set.spec.minReadySeconds);
     if (failure !== undefined) throw failure;
   },
 });
@@ -123,7 +122,6 @@ function sceneOf(
   const current = revisions.find(({ metadata }) => metadata.name === set.status.currentRevision) ?? update;
   const { type, rollingUpdate } = set.spec.updateStrategy;
   const isCurrent = (pod: Pod): boolean => !pod.metadata.deletionTimestamp && revisionOf(pod) === current.metadata.name;
-  const nowMs = tools.clock.wallMs();
   return {
     set,
     firstUpdated:
@@ -139,7 +137,7 @@ function sceneOf(
     isAvailable: (pod) =>
       pod?.status.phase === 'Running' &&
       !pod.metadata.deletionTimestamp &&
-      isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs),
+      isAvailable(pod, set.spec.minReadySeconds ?? 0, tools.ageMs),
   };
 }
 
@@ -234,7 +232,6 @@ async function replaceSeveral(tools: Tools, { set, members, replicas, update, is
 
 async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Promise<void> {
   const { set, current, update } = scene;
-  const nowMs = tools.clock.wallMs();
   const alive = pods.filter(({ metadata }) => !metadata.deletionTimestamp);
   const ofRevision = (revision: ControllerRevision): number =>
     alive.filter((pod) => revisionOf(pod) === revision.metadata.name).length;
@@ -248,7 +245,7 @@ async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Pr
     ...set.status,
     observedGeneration: set.metadata.generation,
     replicas: pods.length,
-    availableReplicas: running.filter((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)).length,
+    availableReplicas: running.filter((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, tools.ageMs)).length,
     currentRevision: (isDone ? update : current).metadata.name,
     updateRevision: update.metadata.name,
     collisionCount: set.status.collisionCount ?? 0,
@@ -263,7 +260,11 @@ async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Pr
     else delete status[name];
   }
   if (hasFeature(tools.features, { gate: 'StatefulSetRecreateStrategy' }))
-    reportRecreation(set, status, { hasOldPods: oldPodsOf(scene).length > 0, isDone, now: timestamp(nowMs) });
+    reportRecreation(set, status, {
+      hasOldPods: oldPodsOf(scene).length > 0,
+      isDone,
+      now: timestamp(tools.clock.wallMs()),
+    });
   if (!same(status, set.status))
     await tools.update<StatefulSet>(statefulSet, set, (draft) => void (draft.status = status), {
       subresource: 'status',

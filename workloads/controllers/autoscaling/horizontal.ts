@@ -52,12 +52,12 @@ export function autoscalingController(
         return;
       }
       const last = looked.get(keyText(key));
-      const waitMs = last === undefined ? 0 : last.atMs + settings.syncMs - tools.clock.wallMs();
+      const waitMs = last === undefined ? 0 : last.atMs + settings.syncMs - tools.clock.nowMs();
       if (waitMs > 0 && same(last?.spec, autoscaler.spec)) {
         tools.again(waitMs);
         return;
       }
-      looked.set(keyText(key), { atMs: tools.clock.wallMs(), spec: autoscaler.spec });
+      looked.set(keyText(key), { atMs: tools.clock.nowMs(), spec: autoscaler.spec });
       const sync = new Sync(autoscaler, tools);
       const target = await readTarget(client.scales, sync);
       // A target without replicas is not measured, so nothing would replace the selector of an earlier one.
@@ -182,5 +182,5 @@ async function rescale(
   sync.event('Normal', 'SuccessfulRescale', `New size: ${to}; reason: ${reason}`);
   noteZero(sync, to);
   history.changed(from, to, nowMs);
-  status.lastScaleTime = timestamp(nowMs);
+  status.lastScaleTime = timestamp(sync.tools.clock.wallMs());
 }

@@ -59,7 +59,7 @@ export async function propose(sync: Sync, target: Scale, sources: Sources): Prom
 
 /** Returns undefined, and sets the condition, unless the target's selector identifies Pods of this autoscaler alone. */
 async function workloadOf(sync: Sync, target: Scale, sources: Sources): Promise<Measured | undefined> {
-  const { autoscaler, tools, nowMs } = sync;
+  const { autoscaler, tools } = sync;
   const { client, settings, selectors, simulatedUsage } = sources;
   const key = keyOf(autoscaler);
   const text = target.status.selector ?? '';
@@ -89,7 +89,7 @@ async function workloadOf(sync: Sync, target: Scale, sources: Sources): Promise<
     tolerances: { up: toleranceOf(behavior?.scaleUp, settings), down: toleranceOf(behavior?.scaleDown, settings) },
     startingMs: settings.startingMs,
     firstReadyMs: settings.firstReadyMs,
-    nowMs,
+    ageMs: tools.ageMs,
     metrics: new MetricsClient(client, scope),
   };
 }

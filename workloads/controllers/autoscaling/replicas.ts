@@ -1,4 +1,5 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { AgeOf } from '../../../apiserver/controller-api/record.ts';
 import { parseQuantity, roundUpToMilli } from '../../../apiserver/scheme/quantity.ts';
 import type { AutoscalingSettings } from '../../controller-settings.ts';
 import { requestsOf } from '../../scheduler/requests.ts';
@@ -44,7 +45,7 @@ export interface Workload extends Pick<AutoscalingSettings, 'startingMs' | 'firs
   readonly desired: number;
   readonly observed: number;
   readonly tolerances: Tolerances;
-  readonly nowMs: number;
+  readonly ageMs: AgeOf;
 }
 
 /** One Pod's value of a metric, in thousandths. */
@@ -120,13 +121,13 @@ function groupPods(workload: Workload, samples: Samples, resource: string): Grou
 }
 
 /** Reports whether a Pod is still starting, so that its CPU usage does not reflect its load. */
-function isStarting(pod: Pod, { sinceMs }: Sample, { nowMs, startingMs, firstReadyMs }: Workload): boolean {
+function isStarting(pod: Pod, { sinceMs }: Sample, { ageMs, startingMs, firstReadyMs }: Workload): boolean {
   const condition = podCondition(pod, 'Ready');
   const startedMs = Date.parse(pod.status.startTime ?? '');
   if (condition === undefined || Number.isNaN(startedMs)) return true;
   const changedMs = Date.parse(condition.lastTransitionTime ?? '') || 0;
   const isUnready = condition.status === 'False';
-  if (startedMs + startingMs > nowMs) return isUnready || (sinceMs !== undefined && sinceMs < changedMs);
+  if (ageMs(pod, startedMs) < startingMs) return isUnready || (sinceMs !== undefined && sinceMs < changedMs);
   return isUnready && startedMs + firstReadyMs > changedMs;
 }
 

@@ -12,20 +12,22 @@ export class Sync {
   readonly autoscaler: HorizontalPodAutoscaler;
   readonly tools: Tools;
   readonly status: HorizontalPodAutoscalerStatus;
+  /** On the monotonic clock. */
   readonly nowMs: number;
 
   constructor(autoscaler: HorizontalPodAutoscaler, tools: Tools) {
     this.autoscaler = autoscaler;
     this.tools = tools;
     this.status = structuredClone(autoscaler.status);
-    this.nowMs = tools.clock.wallMs();
+    this.nowMs = tools.clock.nowMs();
   }
 
   condition(type: ConditionType, isTrue: boolean, reason: string, message: string): void {
     const conditions = this.status.conditions ?? [];
     const before = conditions.find((condition) => condition.type === type);
     const status = isTrue ? 'True' : 'False';
-    const lastTransitionTime = before?.status === status ? before.lastTransitionTime : timestamp(this.nowMs);
+    const lastTransitionTime =
+      before?.status === status ? before.lastTransitionTime : timestamp(this.tools.clock.wallMs());
     const next = { type, status, lastTransitionTime, reason, message };
     this.status.conditions =
       before === undefined ? [...conditions, next] : conditions.map((each) => (each === before ? next : each));

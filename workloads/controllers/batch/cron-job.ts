@@ -17,9 +17,11 @@ import { changesOf, each, keyOf, keyText, ownedBy } from '../../../apiserver/con
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { messageOf } from '../../../base/error-message.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { memoize } from '../../lookups.ts';
 import { controllerReference } from '../claim.ts';
 import { isFinished } from './job-end.ts';
+import { LastStarts } from './last-starts.ts';
 import { latestTime, type Schedule, scheduleOf, timestampIn } from './schedule.ts';
 
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
@@ -30,10 +32,12 @@ const MANY = 100;
 export function cronJobController(): ControllerRecord {
   /** The resourceVersion in which a schedule was edited, until the next call for that key. */
   const edits = new Map<string, string | undefined>();
+  const starts = new LastStarts();
   const timesOf = ({ spec }: CronJob): string => `${spec.schedule} ${spec.timeZone}`;
   return defineController({
     name: 'cronjob',
     component: 'cronjob-controller',
+    followsDate: true,
     watches: [
       changesOf(cronJobShape, (_, __, { now, before }) => {
         if (now && before && timesOf(now) !== timesOf(before))
@@ -46,12 +50,16 @@ export function cronJobController(): ControllerRecord {
         (caches.of(cronJobShape)?.indexed(byActiveJob, keyText(keyOf(job))) ?? []).map(keyOf),
       ),
     ],
-    begin: () => edits.clear(),
+    begin: () => {
+      edits.clear();
+      starts.forgetAll();
+    },
     async reconcile(key, tools) {
       const cron = tools.get(cronJobShape, key.namespace, key.name);
       const edit = edits.get(keyText(key));
       edits.delete(keyText(key));
-      if (cron !== undefined) await advance(tools, cron, { isEdited: edit === cron.metadata.resourceVersion });
+      if (cron === undefined) return starts.forget(key);
+      await advance(tools, cron, { starts, isEdited: edit === cron.metadata.resourceVersion });
     },
   });
 }
@@ -63,14 +71,22 @@ const byActiveJob: Index<CronJob> = ({ metadata: { namespace = '' }, status: { a
 const activeJob = (tools: Tools, { metadata }: CronJob, name = ''): Job | undefined =>
   tools.get(jobShape, metadata.namespace ?? '', name);
 
-async function advance(tools: Tools, cron: CronJob, { isEdited }: { readonly isEdited: boolean }): Promise<void> {
+/** The controller's own knowledge. */
+interface Memory {
+  readonly starts: LastStarts;
+  readonly isEdited: boolean;
+}
+
+async function advance(tools: Tools, cron: CronJob, memory: Memory): Promise<void> {
   // An undelete gives the Jobs their owner in the transaction that creates it, and their cache may be behind.
   if (tools.controlledBy(jobShape, cron).length < (cron.status.active ?? []).length) await tools.fresh(jobShape);
   const jobs = tools.controlledBy(jobShape, cron);
+  // A Job from the future is recognized only before its time comes.
+  for (const job of jobs) createdAgoMs(tools, job);
   const status = seenJobs(tools, cron, jobs);
   const isPaused = cron.spec.suspend === true || Boolean(cron.metadata.deletionTimestamp);
   // A quota may reject the new Job until old ones are deleted.
-  const failure = isPaused ? undefined : await failureOf(schedule(tools, cron, { jobs, status, isEdited }));
+  const failure = isPaused ? undefined : await failureOf(schedule(tools, cron, { ...memory, jobs, status }));
   if (!same(status, cron.status))
     await unless(
       tools.update<CronJob>(cronJobShape, cron, (draft) => void (draft.status = status), { subresource: 'status' }),
@@ -112,9 +128,13 @@ function seenJobs(tools: Tools, cron: CronJob, jobs: readonly Job[]): CronJobSta
     tools.event(cron, { type: 'Normal', reason: 'SawCompletedJob', message });
     return false;
   });
+  const isLater = (a: string, b: string): boolean => {
+    const gainMs = tools.ageMs(cron, b) - tools.ageMs(cron, a);
+    return gainMs > 0 || (gainMs === 0 && a > b);
+  };
   for (const job of jobs.filter(hasSucceeded)) {
     const { completionTime } = job.status;
-    if (completionTime && Date.parse(completionTime) > (Date.parse(status.lastSuccessfulTime ?? '') || 0))
+    if (completionTime && isLater(completionTime, status.lastSuccessfulTime ?? ''))
       status.lastSuccessfulTime = completionTime;
   }
   if (active.length > 0) status.active = active;
@@ -128,11 +148,7 @@ const hasSucceeded = ({ status }: Job): boolean =>
 async function schedule(
   tools: Tools,
   cron: CronJob,
-  {
-    jobs,
-    status,
-    isEdited,
-  }: { readonly jobs: readonly Job[]; readonly isEdited: boolean; readonly status: CronJobStatus },
+  { jobs, status, starts, isEdited }: Memory & { readonly jobs: readonly Job[]; readonly status: CronJobStatus },
 ): Promise<void> {
   const nowMs = tools.clock.wallMs();
   const times = checkedSchedule(tools, cron);
@@ -142,9 +158,10 @@ async function schedule(
     const message = `invalid schedule: ${cron.spec.schedule} : time difference between two schedules is less than 1 second`;
     return tools.event(cron, { type: 'Warning', reason: 'InvalidSchedule', message });
   }
-  const due = latestDue(tools, cron, { times, nowMs });
+  const sinceMs = starts.of(cron, tools) || nowMs;
+  const due = latestDue(tools, cron, { times, sinceMs, nowMs });
   // An interval (`@every`) counts from the last start. The margin ensures that the clock has passed the time.
-  const following = times.next(due ?? (lastStartMs(cron) || nowMs)) ?? next;
+  const following = times.next(due ?? sinceMs) ?? next;
   tools.again((following > nowMs ? following : next) - nowMs + 100);
   // The edit of a schedule does not itself start a run for a time in the past.
   if (due === undefined || isEdited) return;
@@ -155,8 +172,13 @@ async function schedule(
     return;
   }
   // The Job exists already if the status was not written after its creation.
-  const started = jobs.find(({ metadata }) => metadata.name === jobNameOf(cron, due));
-  if (started !== undefined) return noteStart(status, { due, job: started });
+  const { name, started } = runOf(tools, cron, { jobs, due, nowMs });
+  const noteRun = (job: Job): void => {
+    if (!isListed(job, status)) status.active = [...(status.active ?? []), referenceTo(job)];
+    status.lastScheduleTime = timestamp(due);
+    starts.forget(keyOf(cron));
+  };
+  if (started !== undefined) return noteRun(started);
   if ((status.active ?? []).length > 0) {
     if (cron.spec.concurrencyPolicy === 'Forbid') {
       const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
@@ -169,7 +191,8 @@ async function schedule(
       delete status.active;
     }
   }
-  await start(tools, cron, { due, status });
+  const job = await start(tools, cron, { due, name });
+  if (job !== undefined) noteRun(job);
 }
 
 /** Warns of a schedule that only another release or time zone database has accepted. */
@@ -189,20 +212,16 @@ function checkedSchedule(tools: Tools, cron: CronJob): Schedule | undefined {
   return scheduleOf(text, timeZone);
 }
 
-const lastStartMs = ({ metadata, status }: Pick<CronJob, 'metadata' | 'status'>): number =>
-  Date.parse(status.lastScheduleTime ?? metadata.creationTimestamp ?? '');
-
 /** Returns the last time that has passed and was not served, or undefined if none. */
 function latestDue(
   tools: Tools,
-  { metadata, spec, status }: CronJob,
-  { times, nowMs }: { readonly times: Schedule; readonly nowMs: number },
+  { metadata, spec }: CronJob,
+  { times, sinceMs, nowMs }: { readonly times: Schedule; readonly sinceMs: number; readonly nowMs: number },
 ): number | undefined {
-  const since = lastStartMs({ metadata, status }) || nowMs;
   const deadline = spec.startingDeadlineSeconds;
   let latest: number | undefined;
   let missed = 0;
-  let time = times.next(deadline === undefined ? since : Math.max(since, nowMs - Number(deadline) * 1000));
+  let time = times.next(deadline === undefined ? sinceMs : Math.max(sinceMs, nowMs - Number(deadline) * 1000));
   while (time !== undefined && time <= nowMs && missed <= MANY) {
     latest = time;
     missed++;
@@ -219,19 +238,19 @@ function latestDue(
   return latest;
 }
 
+/** Returns undefined if another owner's Job has the name. */
 async function start(
   tools: Tools,
   cron: CronJob,
-  { due, status }: { readonly due: number; readonly status: CronJobStatus },
-): Promise<void> {
+  { due, name }: { readonly due: number; readonly name: string },
+): Promise<Job | undefined> {
   const { namespace = '' } = cron.metadata;
   const { metadata, spec } = copyJson(cron.spec.jobTemplate as Json) as CronJob['spec']['jobTemplate'];
-  const jobName = jobNameOf(cron, due);
   const annotations = { ...metadata.annotations, [SCHEDULED]: timestampIn(cron.spec.timeZone, due) };
   try {
     const job = await tools.create<Job>(jobShape, {
       metadata: {
-        name: jobName,
+        name,
         namespace,
         annotations,
         ...(metadata.labels === undefined ? {} : { labels: metadata.labels }),
@@ -239,11 +258,10 @@ async function start(
       },
       spec,
     });
-    tools.event(cron, { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${jobName}` });
-    noteStart(status, { due, job });
+    tools.event(cron, { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${name}` });
+    return job;
   } catch (error) {
-    // Another owner's Job has the name.
-    if (isAlreadyThere(error)) return;
+    if (isAlreadyThere(error)) return undefined;
     if (!isLeavingNamespace(error))
       tools.event(cron, {
         type: 'Warning',
@@ -254,13 +272,25 @@ async function start(
   }
 }
 
-/** The name is derived from the scheduled time, so that no time runs twice. */
-const jobNameOf = ({ metadata }: CronJob, due: number): string => `${metadata.name}-${Math.floor(due / 60_000)}`;
-
-function noteStart(status: CronJobStatus, { due, job }: { readonly due: number; readonly job: Job }): void {
-  if (!isListed(job, status)) status.active = [...(status.active ?? []), referenceTo(job)];
-  status.lastScheduleTime = timestamp(due);
+/**
+ * Returns the Job that has started for a scheduled time, and the name for a new one. The name is derived from the time,
+ * so that no time runs twice. A Job that a wrong clock started long before its time does not count, and is kept, so the
+ * name then ends with a letter.
+ */
+function runOf(
+  tools: Tools,
+  cron: CronJob,
+  { jobs, due, nowMs }: { readonly jobs: readonly Job[]; readonly due: number; readonly nowMs: number },
+): { readonly name: string; readonly started: Job | undefined } {
+  const plain = `${cron.metadata.name}-${Math.floor(due / 60_000)}`;
+  const names = ['', ...'bcdefg'].map((letter) => plain + letter);
+  const own = jobs.filter(({ metadata }) => names.includes(metadata.name ?? ''));
+  const isOnTime = (job: Job): boolean => nowMs - createdAgoMs(tools, job) >= due - WORKLOAD_LIMITS.clockSkewMs;
+  const name = names.find((one) => !own.some(({ metadata }) => metadata.name === one)) ?? plain;
+  return { name, started: own.find(isOnTime) };
 }
+
+const createdAgoMs = (tools: Tools, job: Job): number => tools.ageMs(job, job.metadata.creationTimestamp);
 
 async function remove(tools: Tools, cron: CronJob, job: Job): Promise<void> {
   try {
@@ -275,10 +305,8 @@ async function remove(tools: Tools, cron: CronJob, job: Job): Promise<void> {
 /** Deletes the finished Jobs beyond the CronJob's history limits, keeping the newest. */
 async function cleanUp(tools: Tools, cron: CronJob, jobs: readonly Job[]): Promise<void> {
   const { successfulJobsHistoryLimit: good = 3, failedJobsHistoryLimit: bad = 1 } = cron.spec;
-  const started = ({ status }: Job): number => Date.parse(status.startTime ?? '') || Number.POSITIVE_INFINITY;
-  const ended = jobs
-    .filter(isFinished)
-    .sort((a, b) => started(b) - started(a) || (keyOf(a).name < keyOf(b).name ? 1 : -1));
+  const ageOf = (job: Job): number => (job.status.startTime ? tools.ageMs(job, job.status.startTime) : -1);
+  const ended = jobs.filter(isFinished).sort((a, b) => ageOf(a) - ageOf(b) || (keyOf(a).name < keyOf(b).name ? 1 : -1));
   const surplus = [...ended.filter(hasSucceeded).slice(good), ...ended.filter((job) => !hasSucceeded(job)).slice(bad)];
   let failure: unknown;
   for (const job of surplus) failure = (await failureOf(remove(tools, cron, job))) ?? failure;

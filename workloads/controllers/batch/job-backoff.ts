@@ -1,5 +1,6 @@
 import type { Job } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { AgeOf } from '../../../apiserver/controller-api/record.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
@@ -28,7 +29,11 @@ export class JobBackoff {
   readonly #byJob = new BoundedMap<History>(WORKLOAD_LIMITS.jobFailuresBytes);
 
   /** Records the Pods that have ended, each once. Returns the time from which the Job may create Pods. */
-  observe(job: Job, pods: readonly Pod[], nowMs: number): number {
+  observe(job: Job, pods: readonly Pod[], { nowMs, ageMs }: { readonly nowMs: number; readonly ageMs: AgeOf }): number {
+    const ageOf = (endMs: number): number => ageMs(job, endMs);
+    // Times in the future that were first seen together have one age.
+    const order = (a: number, b: number): number => ageOf(a) - ageOf(b) || b - a;
+    const later = (a: number, b: number): number => (order(a, b) < 0 ? a : b);
     const { uid = '' } = job.metadata;
     const known = this.#byJob.get(uid);
     const ends = new Map(known?.failures);
@@ -37,15 +42,15 @@ export class JobBackoff {
       const { uid: podUid = '', deletionTimestamp } = pod.metadata;
       // A Pod that the Job no longer needs loses its finalizer before it is deleted.
       if ((deletionTimestamp && !isTracked(pod)) || hasNoIndex(job, pod) || ends.has(podUid)) continue;
-      if (pod.status.phase === 'Succeeded') successMs = Math.max(successMs, endMsOf(pod));
+      if (pod.status.phase === 'Succeeded') successMs = later(successMs, endMsOf(pod));
       else if (hasFailed(job, pod)) ends.set(podUid, endMsOf(pod));
     }
     // A Pod that a client has deleted without its finalizer is no failure, but its replacement waits for the batch.
     const hasLost = (job.status.active ?? 0) > pods.filter((pod) => isTracked(pod) || isActive(pod)).length;
     if (ends.size === 0 && !hasLost && !known?.batchEndMs) return 0;
     const failures = [...ends]
-      .filter(([, ms]) => ms > successMs)
-      .sort(([, a], [, b]) => b - a)
+      .filter(([, ms]) => order(ms, successMs) < 0)
+      .sort(([, a], [, b]) => order(a, b))
       .slice(0, MOST_FAILURES);
     const { jobFailureBatchMs } = WORKLOAD_LIMITS;
     let batchEndMs = Math.min(known?.batchEndMs ?? 0, nowMs + jobFailureBatchMs);
@@ -54,7 +59,9 @@ export class JobBackoff {
     if (isNew && nowMs >= batchEndMs + jobFailureBatchMs) batchEndMs = nowMs + jobFailureBatchMs;
     this.#byJob.set(uid, { successMs, failures, batchEndMs: batchEndMs > nowMs ? batchEndMs : 0 });
     const [last] = failures;
-    return Math.max(batchEndMs, last === undefined || hasIndexLimits(job) ? 0 : retryTimeMs(failures.length, last[1]));
+    if (last === undefined || hasIndexLimits(job)) return batchEndMs;
+    const pauseMs = untilRetryMs(failures.length, ageOf(last[1]));
+    return Math.max(batchEndMs, pauseMs > 0 ? nowMs + pauseMs : 0);
   }
 
   forget({ metadata: { uid = '' } }: Job): void {
@@ -62,9 +69,9 @@ export class JobBackoff {
   }
 }
 
-/** Returns the end of the pause after a number of failures, of which the last was at `lastMs`. */
-export const retryTimeMs = (failures: number, lastMs: number): number =>
-  lastMs + backoffMs(failures - 1, { firstMs: FIRST_PAUSE_MS, longestMs: LONGEST_PAUSE_MS });
+/** Returns the rest of the pause after a number of failures, of which the last is `ageMs` old. */
+export const untilRetryMs = (failures: number, ageMs: number): number =>
+  Math.max(0, backoffMs(failures - 1, { firstMs: FIRST_PAUSE_MS, longestMs: LONGEST_PAUSE_MS }) - ageMs);
 
 /** Returns when a Pod finished: the first that is known of its containers' end, its unreadiness and its deletion. */
 export function endMsOf(pod: Pod): number {

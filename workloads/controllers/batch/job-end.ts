@@ -1,6 +1,7 @@
 import type { Job, JobCondition, JobStatus } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import type { AgeOf } from '../../../apiserver/controller-api/record.ts';
 import { isActive } from '../core/pod-state.ts';
 import { countIndexes } from './job-indexes.ts';
 import { isEnough, verdictOn } from './job-policies.ts';
@@ -27,7 +28,7 @@ export interface Moment {
   readonly pods: readonly Pod[];
   /** Failed Pods that are not in the status yet. */
   readonly uncounted: number;
-  readonly nowMs: number;
+  readonly ageMs: AgeOf;
 }
 
 export const isTrue = ({ conditions = [] }: JobStatus, type: string): boolean =>
@@ -68,7 +69,7 @@ export function endOf(job: Job, moment: Moment): End | undefined {
 
 function failureOf(
   job: Job,
-  { status, pods, uncounted, nowMs }: Moment,
+  { status, pods, uncounted, ageMs }: Moment,
 ): readonly [reason: string, message: string] | undefined {
   const { backoffLimit = 6, activeDeadlineSeconds, template, completions = 0, maxFailedIndexes } = job.spec;
   // A Pod that the Job has stopped, as on suspension, loses its finalizer first. Its exit code is no failure.
@@ -91,7 +92,7 @@ function failureOf(
     activeDeadlineSeconds !== undefined &&
     job.spec.suspend !== true &&
     Boolean(status.startTime) &&
-    nowMs - Date.parse(status.startTime ?? '') >= Number(activeDeadlineSeconds) * 1000;
+    ageMs(job, status.startTime) >= Number(activeDeadlineSeconds) * 1000;
   if (isLate) return ['DeadlineExceeded', 'Job was active longer than specified deadline'];
   const lost = countIndexes(status.failedIndexes ?? '');
   if (maxFailedIndexes !== undefined && lost > maxFailedIndexes)

@@ -9,7 +9,7 @@ import { podsToDelete } from '../core/deletion-order.ts';
 import { createPod, deletePod, podOf, slowStart } from '../core/pod-control.ts';
 import { pacePods } from '../core/pod-pace.ts';
 import { hasEnded } from '../core/pod-state.ts';
-import { endMsOf, retryTimeMs } from './job-backoff.ts';
+import { endMsOf, untilRetryMs } from './job-backoff.ts';
 import { earlierFailures, failureCounts, hasIndexLimits } from './job-index-limits.ts';
 import { INDEX, indexOf, settledIndexes } from './job-indexes.ts';
 import { stopTracking, TRACKING, totals } from './job-tracking.ts';
@@ -75,32 +75,26 @@ export async function createMissing(
   const missing =
     wanted === Number.POSITIVE_INFINITY ? 0 : pacePods(tools, job.spec, { missing: wanted - taken, pods });
   if (missing <= 0) return 0;
-  const nowMs = tools.clock.wallMs();
-  const pauseMs = retryAtMs - nowMs;
+  const pauseMs = retryAtMs - tools.clock.wallMs();
   if (pauseMs > 0) {
     tools.again(pauseMs);
     return 0;
   }
   const newPods =
     job.spec.completionMode === 'Indexed'
-      ? ripe(tools, freeIndexes(job, status, { pods: [...active, ...ending], count: missing }), {
-          replaced,
-          nowMs,
-        }).map((index) => indexedPod(job, index, replaced.get(index)))
+      ? ripe(tools, freeIndexes(job, status, { pods: [...active, ...ending], count: missing }), replaced).map((index) =>
+          indexedPod(job, index, replaced.get(index)),
+        )
       : new Array(missing).fill(0).map(() => podWith(job));
   await slowStart(newPods, (pod) => createPod(tools, job, pod));
   return newPods.length;
 }
 
 /** Returns the indexes whose last Pod failed long enough ago. */
-function ripe(
-  tools: Tools,
-  indexes: readonly number[],
-  { replaced, nowMs }: { readonly replaced: ReadonlyMap<number, Pod>; readonly nowMs: number },
-): readonly number[] {
+function ripe(tools: Tools, indexes: readonly number[], replaced: ReadonlyMap<number, Pod>): readonly number[] {
   const pauses = indexes.map((index) => {
     const before = replaced.get(index);
-    return before === undefined ? 0 : Math.max(0, retryTimeMs(earlierFailures(before) + 1, endMsOf(before)) - nowMs);
+    return before === undefined ? 0 : untilRetryMs(earlierFailures(before) + 1, tools.ageMs(before, endMsOf(before)));
   });
   const waits = pauses.filter((ms) => ms > 0);
   if (waits.length > 0) tools.again(Math.min(...waits));

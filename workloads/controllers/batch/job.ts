@@ -39,7 +39,10 @@ export function jobController(): ControllerRecord {
         selector: job.spec.selector,
         finalizer: TRACKING,
       });
-      return advance(tools, job, { pods, retryAtMs: backoff.observe(job, pods, tools.clock.wallMs()) });
+      return advance(tools, job, {
+        pods,
+        retryAtMs: backoff.observe(job, pods, { nowMs: tools.clock.wallMs(), ageMs: tools.ageMs }),
+      });
     },
   });
 }
@@ -75,7 +78,7 @@ async function advance(
     status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, judged));
   if (isOpen && job.spec.suspend !== true) markRunning(tools, job, status);
   const uncounted = [...replaced.values()].filter((pod) => !isIgnored(pod)).length;
-  const end = endOf(job, { status, pods, uncounted, nowMs });
+  const end = endOf(job, { status, pods, uncounted, ageMs: tools.ageMs });
   if (end !== undefined) addCondition(status, end.target, nowMs);
   else if (isOpen && job.spec.suspend === true) markSuspended(tools, job, status);
   const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
@@ -109,7 +112,7 @@ async function advance(
   await stopTracking(tools, pods.filter(isFree));
   const { activeDeadlineSeconds, suspend } = job.spec;
   if (end === undefined && activeDeadlineSeconds !== undefined && suspend !== true && status.startTime)
-    tools.again(Math.max(0, Date.parse(status.startTime) + Number(activeDeadlineSeconds) * 1000 - nowMs) + 10);
+    tools.again(Math.max(0, Number(activeDeadlineSeconds) * 1000 - tools.ageMs(job, status.startTime)) + 10);
   if (failure !== undefined) throw failure;
 }
 
@@ -129,7 +132,8 @@ async function writeStatus(tools: Tools, job: Job, status: JobStatus): Promise<b
 
 function finish(status: JobStatus, { target, last }: End, nowMs: number): void {
   addCondition(status, { ...target, type: last }, nowMs);
-  if (last === 'Complete') status.completionTime = timestamp(nowMs);
+  // Validation rejects a completion before the start, which a clock that was ahead may have written.
+  if (last === 'Complete') status.completionTime = timestamp(Math.max(nowMs, Date.parse(status.startTime ?? '') || 0));
 }
 
 function recordEnd(tools: Tools, job: Job, { target: { reason, message }, last }: End): void {

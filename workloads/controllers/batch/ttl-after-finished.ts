@@ -12,7 +12,7 @@ export const ttlAfterFinishedController = defineController({
     const job = tools.get(jobShape, namespace, name);
     const seconds = job?.spec.ttlSecondsAfterFinished;
     if (job === undefined || seconds === undefined || !isFinished(job) || job.metadata.deletionTimestamp) return;
-    const leftMs = endOf(job) + seconds * 1000 - tools.clock.wallMs();
+    const leftMs = seconds * 1000 - tools.ageMs(job, endOf(job));
     if (leftMs > 0) tools.again(leftMs);
     else await tools.remove(jobShape, job, { propagationPolicy: 'Foreground' });
   },

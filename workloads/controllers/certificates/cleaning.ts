@@ -5,7 +5,7 @@ import {
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
 import { podCertificateRequest } from '../../../apiserver/api/certificates/pod-certificate-request.ts';
 import type { Stored } from '../../../apiserver/controller-api/informer.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { each } from '../../../apiserver/controller-api/watches.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 
@@ -20,41 +20,44 @@ const POD_REQUEST_MS = HOUR_MS / 4;
 export const cleaningController = defineController({
   name: 'certificatesigningrequest-cleaner',
   component: 'certificate-controller',
-  ...removeAt(requestShape, endOf),
+  ...removeAfter(requestShape, neededMs),
 });
 
 /** Deletes old PodCertificateRequests, whatever their state. */
 export const podRequestCleaningController = defineController({
   name: 'podcertificaterequest-cleaner',
   component: 'podcertificaterequestcleaner',
-  ...removeAt(podCertificateRequest, ({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + POD_REQUEST_MS),
+  ...removeAfter(
+    podCertificateRequest,
+    (request, { ageMs }) => POD_REQUEST_MS - ageMs(request, request.metadata.creationTimestamp),
+  ),
 });
 
-function removeAt<T extends Stored>(
+function removeAfter<T extends Stored>(
   shape: Shape<T>,
-  timeOf: (request: T) => number,
+  leftMsOf: (request: T, tools: Tools) => number,
 ): Pick<ControllerRecord, 'watches' | 'reconcile'> {
   return {
     watches: [each(shape)],
     async reconcile({ namespace, name }, tools) {
       const request = tools.get(shape, namespace, name);
       if (request === undefined || request.metadata.deletionTimestamp) return;
-      const leftMs = timeOf(request) - tools.clock.wallMs();
+      const leftMs = leftMsOf(request, tools);
       if (leftMs > 0) tools.again(leftMs);
       else await tools.remove(shape, request);
     },
   };
 }
 
-/** Returns the time at which the request is no longer needed. */
-function endOf({ metadata, status }: CertificateSigningRequest): number {
-  const conditions = status.conditions ?? [];
-  if (conditions.length === 0) return Date.parse(metadata.creationTimestamp ?? '') + OPEN_MS;
-  const ends = conditions.map(({ type, lastUpdateTime }) => {
-    const atMs = Date.parse(lastUpdateTime ?? '');
-    return atMs + (type === 'Approved' && !status.certificate ? OPEN_MS : DECIDED_MS);
-  });
-  return Math.min(...ends, status.certificate ? expiryOf(status.certificate) : Number.POSITIVE_INFINITY);
+/** Returns for how much longer the request is needed. */
+function neededMs(request: CertificateSigningRequest, { ageMs, clock }: Tools): number {
+  const { conditions = [], certificate } = request.status;
+  if (conditions.length === 0) return OPEN_MS - ageMs(request, request.metadata.creationTimestamp);
+  const left = conditions.map(
+    ({ type, lastUpdateTime }) =>
+      (type === 'Approved' && !certificate ? OPEN_MS : DECIDED_MS) - ageMs(request, lastUpdateTime),
+  );
+  return Math.min(...left, certificate ? expiryOf(certificate) - clock.wallMs() : Number.POSITIVE_INFINITY);
 }
 
 function expiryOf(certificate: string): number {

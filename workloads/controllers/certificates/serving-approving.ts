@@ -43,7 +43,7 @@ export const servingApprovingController = (
         tools.event(request, { type: 'Warning', reason: 'NotApproved', message: problem });
       }
       // It is not denied: a new master gets its label later, and a machine that has moved reports its new address.
-      const ageMs = tools.clock.wallMs() - Date.parse(request.metadata.creationTimestamp ?? '');
+      const ageMs = tools.ageMs(request, request.metadata.creationTimestamp);
       if (ageMs < ABANDONED_MS) tools.again(Math.min(Math.max(ageMs / 4, 1_000), 30_000));
     },
   });

@@ -12,7 +12,10 @@ import { type Key, relatedByName } from '../../../apiserver/controller-api/watch
 
 const SYSTEM = 'kube-system';
 const CLUSTER_INFO: Key = { namespace: 'kube-public', name: 'cluster-info' };
-/** The longest wait for an expiry. Timers do not follow a wall clock that is set forward. */
+/**
+ * The longest wait for an expiry. The cleaner does not follow the date more closely: an expired token is rejected anyway,
+ * and a clock that is ahead for a moment must not delete valid ones.
+ */
 const RECHECK_MS = 3_600_000;
 
 /**
@@ -22,6 +25,7 @@ const RECHECK_MS = 3_600_000;
 export const bootstrapSignerController = defineController({
   name: 'bootstrapsigner',
   component: 'bootstrap-signer',
+  followsDate: true,
   watches: [
     relatedByName(secretShape, ({ namespace, name }) =>
       namespace === SYSTEM && name.startsWith('bootstrap-token-') ? [CLUSTER_INFO] : [],
@@ -38,7 +42,8 @@ export const bootstrapSignerController = defineController({
     const tokens = tools.list(secretShape, SYSTEM).flatMap((secret) => bootstrapTokenOf(secret) ?? []);
     const nowMs = tools.clock.wallMs();
     const leftMs = tokens.map(({ expiresMs }) => expiresMs - nowMs).filter((ms) => ms > 0);
-    if (leftMs.length > 0) tools.again(leftMs.reduce((a, b) => Math.min(a, b), RECHECK_MS));
+    // An expired token is valid again when a clock that was ahead is corrected.
+    if (tokens.length > 0) tools.again(leftMs.reduce((a, b) => Math.min(a, b), RECHECK_MS));
     const { data } = info;
     const signed = Object.entries(signedClusterInfo(data, { tokens, nowMs }));
     if (signed.length === Object.keys(data).length && signed.every(([key, value]) => data[key] === value)) return;

@@ -13,9 +13,12 @@ import { hasEnded } from './pod-state.ts';
 export const isOutOfService = (node: Node): boolean =>
   !isNodeReady(node) && node.spec.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true;
 
-/** Removes a Pod whose node has been missing since `sinceMs`. It may be new or register again, so this waits first. */
+/**
+ * Removes a Pod whose node has been missing since `sinceMs`, on the monotonic clock. The node may be new or register
+ * again, so this waits first.
+ */
 export async function collectOrphan(tools: Tools, pod: Pod, sinceMs: number): Promise<void> {
-  const leftMs = sinceMs + WORKLOAD_LIMITS.lostNodeMs - tools.clock.wallMs();
+  const leftMs = sinceMs + WORKLOAD_LIMITS.lostNodeMs - tools.clock.nowMs();
   if (leftMs > 0) return tools.again(leftMs);
   if ((await tools.live(nodeShape, '', pod.spec.nodeName ?? '')) !== undefined) return;
   await failAndRemove(tools, pod, { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' });

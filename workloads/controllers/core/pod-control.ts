@@ -97,11 +97,7 @@ export async function slowStart<T>(items: readonly T[], work: (item: T) => Promi
 }
 
 /** Requests another call for when the next Pod becomes available, which happens by time alone. */
-export function wakeWhenAvailable(
-  tools: Tools,
-  pods: readonly Pod[],
-  { minReadySeconds = 0, nowMs }: { readonly minReadySeconds: number | undefined; readonly nowMs: number },
-): void {
-  const waits = pods.map((pod) => untilAvailableMs(pod, minReadySeconds, nowMs) ?? 0).filter((ms) => ms > 0);
+export function wakeWhenAvailable(tools: Tools, pods: readonly Pod[], minReadySeconds = 0): void {
+  const waits = pods.map((pod) => untilAvailableMs(pod, minReadySeconds, tools.ageMs) ?? 0).filter((ms) => ms > 0);
   if (waits.length > 0) tools.again(waits.reduce((a, b) => Math.min(a, b)));
 }

@@ -1,4 +1,5 @@
 import type { Pod, PodCondition } from '../../../apiserver/api/core/pod.ts';
+import type { AgeOf } from '../../../apiserver/controller-api/record.ts';
 
 /** Pod state helpers for controllers. Source: Kubernetes pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go. */
 
@@ -19,14 +20,15 @@ export const isTerminating = (pod: Pod): boolean => !hasEnded(pod) && Boolean(po
  * Returns the milliseconds until the Pod has been ready for `minReadySeconds`: 0 if it already has, undefined if it is
  * not ready.
  */
-export function untilAvailableMs(pod: Pod, minReadySeconds: number, nowMs: number): number | undefined {
+export function untilAvailableMs(pod: Pod, minReadySeconds: number, ageMs: AgeOf): number | undefined {
   if (!isReady(pod)) return undefined;
-  const since = Date.parse(podCondition(pod, 'Ready')?.lastTransitionTime ?? '');
-  return minReadySeconds === 0 ? 0 : Math.max(0, (since || nowMs) + minReadySeconds * 1000 - nowMs);
+  if (minReadySeconds === 0) return 0;
+  const since = podCondition(pod, 'Ready')?.lastTransitionTime;
+  return Math.max(0, minReadySeconds * 1000 - (since ? ageMs(pod, since) : 0));
 }
 
-export const isAvailable = (pod: Pod, minReadySeconds: number, nowMs: number): boolean =>
-  untilAvailableMs(pod, minReadySeconds, nowMs) === 0;
+export const isAvailable = (pod: Pod, minReadySeconds: number, ageMs: AgeOf): boolean =>
+  untilAvailableMs(pod, minReadySeconds, ageMs) === 0;
 
 /** The index of Pods by the name of their node. */
 export const byNode = ({ spec }: Pod): string | undefined => spec.nodeName;

@@ -1,8 +1,8 @@
-import { node as nodeShape, type Taint } from '../../../apiserver/api/core/node.ts';
+import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import type { Informers } from '../../../apiserver/controller-api/informer.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { type AgeOf, type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
 import { keyOf, keyText, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { findToleration } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
@@ -46,7 +46,7 @@ export function taintEvictionController(): ControllerRecord {
       if (!pod.spec.nodeName) return pod.metadata.deletionTimestamp ? failAndRemove(tools, pod) : undefined;
       const node = tools.get(nodeShape, '', pod.spec.nodeName);
       const key = keyText({ namespace, name });
-      const nowMs = tools.clock.wallMs();
+      const nowMs = tools.clock.nowMs();
       if (node === undefined) {
         const sinceMs = lostMs.get(key) ?? nowMs;
         lostMs.set(key, sinceMs);
@@ -55,7 +55,7 @@ export function taintEvictionController(): ControllerRecord {
       lostMs.delete(key);
       if (pod.metadata.deletionTimestamp && isOutOfService(node)) return failAndRemove(tools, pod);
       if (pod.metadata.deletionTimestamp && podCondition(pod, 'DisruptionTarget')?.reason === EVICTED) return;
-      const timer = nextTimer(pod, node.spec.taints ?? [], { running: timers.get(key), nowMs });
+      const timer = nextTimer(pod, node, { running: timers.get(key), nowMs, ageMs: tools.ageMs });
       if (timer === undefined) return void timers.delete(key);
       timers.set(key, timer);
       if (timer.dueMs > nowMs) return tools.again(timer.dueMs - nowMs);
@@ -70,6 +70,7 @@ export function taintEvictionController(): ControllerRecord {
   });
 }
 
+/** Its times are on the monotonic clock. */
 interface Timer {
   readonly firstSeenMs: number;
   readonly dueMs: number;
@@ -82,12 +83,12 @@ interface Timer {
  */
 function nextTimer(
   pod: Pod,
-  taints: readonly Taint[],
-  { running, nowMs }: { readonly running: Timer | undefined; readonly nowMs: number },
+  node: Node,
+  { running, nowMs, ageMs }: { readonly running: Timer | undefined; readonly nowMs: number; readonly ageMs: AgeOf },
 ): Timer | undefined {
   const { tolerations } = pod.spec;
   const firstSeenMs = running?.firstSeenMs ?? nowMs;
-  const dueMs = evictionTimeMs(pod, taints, firstSeenMs);
+  const dueMs = nowMs + toleratedMs(pod, node, { seenAgoMs: nowMs - firstSeenMs, ageMs });
   if (dueMs === Number.POSITIVE_INFINITY) return undefined;
   const isKept = running !== undefined && running.dueMs < dueMs && same(running.tolerations, tolerations);
   return isKept ? running : { firstSeenMs, dueMs, tolerations };
@@ -108,18 +109,22 @@ function isSafe({ metadata, spec }: Pod, caches: Informers): boolean {
 }
 
 /**
- * Returns when a Pod's tolerations end, or Infinity. The first toleration that matches a taint applies. Its time runs
- * from when the Pod met the taint, or from `firstSeenMs` for a taint without a time.
+ * Returns the time until a Pod's tolerations end, or Infinity. The first toleration that matches a taint applies. Its
+ * time runs from when the Pod met the taint. A taint without a time is `seenAgoMs` old.
  */
-function evictionTimeMs(pod: Pod, taints: readonly Taint[], firstSeenMs: number): number {
+function toleratedMs(
+  pod: Pod,
+  node: Node,
+  { seenAgoMs, ageMs }: { readonly seenAgoMs: number; readonly ageMs: AgeOf },
+): number {
   const arrival = podCondition(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata.creationTimestamp;
-  let timeMs = Number.POSITIVE_INFINITY;
-  for (const taint of taints.filter(({ effect }) => effect === 'NoExecute')) {
+  let leftMs = Number.POSITIVE_INFINITY;
+  for (const taint of (node.spec.taints ?? []).filter(({ effect }) => effect === 'NoExecute')) {
     const toleration = findToleration(pod.spec.tolerations ?? [], taint);
     const seconds = Number(toleration?.tolerationSeconds ?? Number.POSITIVE_INFINITY);
     if (toleration === undefined || seconds <= 0) return 0;
-    const sinceMs = Math.max(Date.parse(taint.timeAdded ?? '') || firstSeenMs, Date.parse(arrival ?? '') || 0);
-    timeMs = Math.min(timeMs, sinceMs + seconds * 1000);
+    const metAgoMs = Math.min(taint.timeAdded ? ageMs(node, taint.timeAdded) : seenAgoMs, ageMs(pod, arrival));
+    leftMs = Math.min(leftMs, seconds * 1000 - metAgoMs);
   }
-  return timeMs;
+  return leftMs;
 }

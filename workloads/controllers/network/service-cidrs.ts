@@ -36,7 +36,7 @@ export const serviceCidrController = defineController({
         'There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR';
       return setReady(tools, range, { status: 'False', reason: 'Terminating', message });
     }
-    const leftMs = Date.parse(deletionTimestamp) + GRACE_MS - tools.clock.wallMs();
+    const leftMs = GRACE_MS - tools.ageMs(range, deletionTimestamp);
     if (leftMs > 0) tools.again(leftMs);
     else await setFinalizer(tools, range, false);
   },

@@ -44,11 +44,11 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
       const nowMs = tools.clock.wallMs();
       const staying = new Set(pods.flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : metadata.name)));
       const evicted = Object.entries(budget.status.disruptedPods ?? {}).filter(
-        ([pod, since]) => staying.has(pod) && Date.parse(since ?? '') + EVICTION_MS > nowMs,
+        ([pod, since]) => staying.has(pod) && tools.ageMs(budget, since) < EVICTION_MS,
       );
       for (const [pod, since] of evicted) {
         staying.delete(pod);
-        tools.again(Date.parse(since ?? '') + EVICTION_MS - nowMs);
+        tools.again(EVICTION_MS - tools.ageMs(budget, since));
       }
       const healthy = pods.filter((pod) => isReady(pod) && staying.has(pod.metadata.name)).length;
       const { minAvailable, maxUnavailable } = budget.spec;

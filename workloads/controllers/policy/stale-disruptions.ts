@@ -14,23 +14,23 @@ const STALE_MS = 120_000;
 export const staleDisruptionController = defineController({
   name: 'stale-pod-disruption',
   component: 'controllermanager',
-  watches: [relatedInSlices(podShape, (pod) => (staleAtMs(pod) === undefined ? [] : [keyOf(pod)]))],
+  watches: [relatedInSlices(podShape, (pod) => (markedAtMs(pod) === undefined ? [] : [keyOf(pod)]))],
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);
-    const dueMs = pod && staleAtMs(pod);
-    const nowMs = tools.clock.wallMs();
-    if (pod === undefined || dueMs === undefined) return;
-    if (dueMs > nowMs) return tools.again(dueMs - nowMs);
+    const markedMs = pod && markedAtMs(pod);
+    if (pod === undefined || markedMs === undefined) return;
+    const leftMs = STALE_MS - tools.ageMs(pod, markedMs);
+    if (leftMs > 0) return tools.again(leftMs);
     const reset = (draft: Pod): void => {
       const condition = { type: 'DisruptionTarget', observedGeneration: draft.metadata.generation, status: 'False' };
-      if (staleAtMs(draft) === dueMs) setPodCondition(draft.status, condition, timestamp(nowMs));
+      if (markedAtMs(draft) === markedMs) setPodCondition(draft.status, condition, timestamp(tools.clock.wallMs()));
     };
     await unless(tools.update(podShape, pod, reset, { subresource: 'status' }), isNotFound);
   },
 });
 
-function staleAtMs(pod: Pod): number | undefined {
+function markedAtMs(pod: Pod): number | undefined {
   const condition = podCondition(pod, 'DisruptionTarget');
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet' || !isActive(pod)) return undefined;
-  return (Date.parse(condition.lastTransitionTime ?? '') || 0) + STALE_MS;
+  return Date.parse(condition.lastTransitionTime ?? '') || 0;
 }

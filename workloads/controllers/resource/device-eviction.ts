@@ -4,7 +4,7 @@ import { type DeviceTaintRule, deviceTaintRule } from '../../../apiserver/api/re
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import { type ResourceSlice, resourceSlice } from '../../../apiserver/api/resource/resource-slice.ts';
 import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
-import type { Change, Informers } from '../../../apiserver/controller-api/informer.ts';
+import type { Change, Informers, Stored } from '../../../apiserver/controller-api/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, ifServed, type Key, keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
@@ -51,8 +51,8 @@ export const deviceEvictionController = (counts: EvictionCounts): ControllerReco
       if (claim?.status.allocation === undefined || !isAvailable(tools.features, { gate: 'DRADeviceTaints' })) return;
       const hasRules = isAvailable(tools.features, { gate: 'DRADeviceTaintRules' });
       const rules = hasRules ? tools.list(deviceTaintRule).filter(({ spec }) => evicts(spec.taint)) : [];
-      const times = rules.map((rule) => evictionTimeMs(claim, rule));
-      const leftMs = times.reduce((a, b) => Math.min(a, b), publishedEvictionMs(tools, claim)) - tools.clock.wallMs();
+      const times = rules.map((rule) => untilEvictionMs(tools, claim, rule));
+      const leftMs = times.reduce((a, b) => Math.min(a, b), publishedEvictionMs(tools, claim));
       if (leftMs > 0) return Number.isFinite(leftMs) ? tools.again(leftMs) : undefined;
       const causes = rules.filter((_, i) => Number.isFinite(times[i]));
       await forEachBounded(runningPodsOf(tools, claim), WORKLOAD_LIMITS.podConcurrency, async (pod) => {
@@ -96,34 +96,44 @@ export const runningPodsOf = (tools: Tools, { metadata, status }: ResourceClaim)
     return pod?.metadata.uid === uid && isRunning(pod) && claimNamesOf(pod).includes(metadata.name ?? '') ? [pod] : [];
   });
 
-/** Returns when a rule evicts the Pods of a claim if its effect is NoExecute, or Infinity. */
-export const evictionTimeMs = (claim: ResourceClaim, rule: DeviceTaintRule): number =>
+/** Returns the time until a rule evicts the Pods of a claim if its effect is NoExecute, or Infinity. */
+export const untilEvictionMs = (tools: Tools, claim: ResourceClaim, rule: DeviceTaintRule): number =>
   Math.min(
     ...devicesOf(claim)
       .filter((device) => selectsDevice(rule, device))
-      .map((device) => toleratedUntilMs(device, rule.spec.taint)),
+      .map((device) => toleratedMs(device, rule.spec.taint) - taintAgeMs(tools, rule, rule.spec.taint)),
   );
 
 /** The same for the taints in the newest generation of each pool. */
 function publishedEvictionMs(tools: Tools, claim: ResourceClaim): number {
   let timeMs = Number.POSITIVE_INFINITY;
   for (const device of devicesOf(claim))
-    for (const { spec } of tools.indexed(resourceSlice, byTaintedPool, poolOf(device))) {
+    for (const slice of tools.indexed(resourceSlice, byTaintedPool, poolOf(device))) {
+      const { spec } = slice;
       const taints = spec.devices?.find(({ name }) => name === device.device)?.taints?.filter(evicts) ?? [];
       const pool = taints.length === 0 ? [] : tools.indexed(resourceSlice, byPool, poolOf(device));
       if (pool.some((other) => other.spec.pool.generation > spec.pool.generation)) continue;
-      timeMs = Math.min(timeMs, ...taints.map((taint) => toleratedUntilMs(device, taint)));
+      timeMs = Math.min(timeMs, ...taints.map((taint) => toleratedMs(device, taint) - taintAgeMs(tools, slice, taint)));
     }
   return timeMs;
 }
 
 /** A toleration without a limit prevails, and otherwise the shortest. */
-function toleratedUntilMs({ tolerations = [] }: ReturnType<typeof devicesOf>[number], taint: DeviceTaint): number {
+function toleratedMs({ tolerations = [] }: ReturnType<typeof devicesOf>[number], taint: DeviceTaint): number {
   const limits = tolerations
     .filter(({ effect, key }) => (!effect || effect === 'NoExecute') && (!key || key === taint.key))
     .filter(({ operator, value = '' }) => operator === 'Exists' || value === (taint.value ?? ''))
     .map(({ tolerationSeconds }) => Number(tolerationSeconds ?? Number.POSITIVE_INFINITY));
   if (limits.includes(Number.POSITIVE_INFINITY)) return Number.POSITIVE_INFINITY;
-  const seconds = limits.length === 0 ? 0 : Math.max(0, Math.min(...limits));
-  return (Date.parse(taint.timeAdded ?? '') || 0) + seconds * 1000;
+  return limits.length === 0 ? 0 : Math.max(0, Math.min(...limits)) * 1000;
+}
+
+/**
+ * A user may set `timeAdded` to a later date, and Kubernetes waits for it. A time in the future is therefore taken for
+ * that of a wrong clock only if the object was created no earlier.
+ */
+function taintAgeMs({ ageMs, clock }: Tools, object: Stored, { timeAdded }: DeviceTaint): number {
+  const addedMs = Date.parse(timeAdded ?? '') || 0;
+  const isPlanned = addedMs > clock.wallMs() && addedMs > Date.parse(object.metadata.creationTimestamp ?? '') + 1_000;
+  return isPlanned ? clock.wallMs() - addedMs : ageMs(object, addedMs);
 }

@@ -15,10 +15,10 @@ import {
   DEVICE_EVICTION,
   devicesOf,
   type EvictionCounts,
-  evictionTimeMs,
   evicts,
   isArrivalOrEnd,
   runningPodsOf,
+  untilEvictionMs,
 } from './device-eviction.ts';
 import { selectsDevice } from './device-taints.ts';
 
@@ -77,7 +77,7 @@ function stateOf(tools: Tools, rule: DeviceTaintRule, evicted: number): { reason
   if (effect !== 'None' && effect !== 'NoExecute')
     return { reason: 'OtherEffect', sentences: ['Eviction only happens for the NoExecute effect.'] };
   const claims = tools.list(resourceClaim);
-  const affected = claims.filter((claim) => Number.isFinite(evictionTimeMs(claim, rule)));
+  const affected = claims.filter((claim) => Number.isFinite(untilEvictionMs(tools, claim, rule)));
   const users = affected.flatMap((claim) => runningPodsOf(tools, claim));
   const pods = new Set(users.map(({ metadata }) => metadata.uid));
   const homes = new Set(users.map(({ metadata }) => metadata.namespace));

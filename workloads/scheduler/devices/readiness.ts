@@ -11,15 +11,12 @@ export interface DeviceWait {
 }
 
 /** Returns the wait that ends first, or undefined if all allocated devices are ready. */
-export function deviceWaitOf(claims: readonly ResourceClaim[], { features, clock }: Tools): DeviceWait | undefined {
-  if (!isAvailable(features, { gate: 'DRADeviceBindingConditions' })) return undefined;
-  return claims.flatMap((claim) => waitsOf(claim, clock)).sort((a, b) => a.leftMs - b.leftMs)[0];
+export function deviceWaitOf(claims: readonly ResourceClaim[], tools: Tools): DeviceWait | undefined {
+  if (!isAvailable(tools.features, { gate: 'DRADeviceBindingConditions' })) return undefined;
+  return claims.flatMap((claim) => waitsOf(claim, tools)).sort((a, b) => a.leftMs - b.leftMs)[0];
 }
 
-function waitsOf(
-  { metadata, status: { allocation, devices } }: ResourceClaim,
-  clock: Tools['clock'],
-): readonly DeviceWait[] {
+function waitsOf({ metadata, status: { allocation, devices } }: ResourceClaim, tools: Tools): readonly DeviceWait[] {
   return (allocation?.devices.results ?? []).flatMap((result) => {
     const { driver, pool, device, shareID, bindingConditions = [], bindingFailureConditions = [] } = result;
     const reported = devices?.find(
@@ -29,7 +26,7 @@ function waitsOf(
     const failed = met.find(({ type }) => bindingFailureConditions.includes(type));
     if (failed === undefined && bindingConditions.every((type) => met.some((one) => one.type === type))) return [];
     // An allocation cannot be changed, so one without a time counts from the creation of its claim.
-    const ageMs = clock.wallMs() - Date.parse(allocation?.allocationTimestamp ?? metadata.creationTimestamp ?? '');
+    const ageMs = tools.ageMs({ metadata }, allocation?.allocationTimestamp ?? metadata.creationTimestamp);
     if (failed === undefined)
       return {
         leftMs: WORKLOAD_LIMITS.deviceBindingMs - ageMs,
