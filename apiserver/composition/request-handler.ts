@@ -80,7 +80,7 @@ export function buildRequestHandler(
   const features = settings.tuning?.features;
   const version = versionDocument(features?.release);
   const { limit, underWay: inFlight } = buildRequestLimit(settings, { storage, fairness, metrics: register });
-  const metrics = buildRequestMetrics(register, { inFlight, catalog, caches, version });
+  const metrics = buildRequestMetrics(register, { inFlight, catalog, caches, version, features });
   // Every watch listens, which is too many for an AbortSignal.
   const endOfWatches = new Cancellation();
   stopping.addEventListener('abort', () => endOfWatches.abort());

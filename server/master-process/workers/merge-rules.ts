@@ -45,6 +45,7 @@ const RULES: Readonly<Record<string, MergeRule>> = {
   keelson_controllers_paused: 'max',
   keelson_time_seconds: 'max',
   kubernetes_build_info: 'max',
+  kubernetes_feature_enabled: 'max',
   kubernetes_healthcheck: 'latest',
   nodejs_active_handles: 'sum',
   nodejs_active_handles_total: 'sum',

@@ -56,6 +56,7 @@ const WANTED: readonly (readonly [name: string, type: string, labels: readonly s
   ['process_open_fds', 'gauge', [], 1],
   ['process_max_fds', 'gauge', [], 1],
   ['kubernetes_build_info', 'gauge', ['git_version', 'major', 'minor', 'platform'], 1],
+  ['kubernetes_feature_enabled', 'gauge', ['name', 'stage'], 1],
 ];
 
 suite('metrics of an API server', { timeout: 90_000 }, () => {
