@@ -75,7 +75,12 @@ export function wantedOn(tools: Tools, nodeName: string): { disks: Map<string, W
 
 /** Reports whether a Pod has claims or disks, and containers that run or will run. */
 export function mayNeedDisks(pod: Pod): boolean {
-  if (hasEnded(pod) || claimsOf(pod).length + inlineDisksOf(pod).length === 0) return false;
+  return claimsOf(pod).length + inlineDisksOf(pod).length > 0 && mayRun(pod);
+}
+
+/** Reports whether a Pod has containers that run or will run. */
+export function mayRun(pod: Pod): boolean {
+  if (hasEnded(pod)) return false;
   if (!pod.metadata.deletionTimestamp) return true;
   const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status;
   return [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].some(

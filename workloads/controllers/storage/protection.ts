@@ -12,7 +12,7 @@ import { changesOf, each, type Key, keyOf, keyText, related } from '../../../api
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { memoize } from '../../lookups.ts';
-import { hasEnded } from '../core/pod-state.ts';
+import { mayRun } from './disks.ts';
 import { byUsedClaim, claimsOf, isCreatedFor } from './pod-claims.ts';
 
 /** The names of a Pod's claims, and whether each is ephemeral. */
@@ -77,7 +77,7 @@ async function reportUse(tools: Tools, claim: PersistentVolumeClaim): Promise<vo
   if (!isAvailable(tools.features, { gate: 'PersistentVolumeClaimUnusedSinceTime' }))
     return reported === undefined ? undefined : replace([]);
   if (phase !== 'Bound') return;
-  const observe = () => (usersOf(tools, claim).every(hasEnded) ? UNUSED : USED);
+  const observe = () => (usersOf(tools, claim).some(mayRun) ? USED : UNUSED);
   if (observe().status === reported) return;
   // Users delete claims on the strength of this condition, so it does not rest on a stale cache.
   await tools.fresh(pod);
