@@ -230,7 +230,7 @@ export const fieldInvalid = (field: string, value: unknown, detail: string): Fie
 export const fieldInvalidAsWhole = (field: string, detail: string): FieldError =>
   fieldError('FieldValueInvalid', field, `Invalid value: ${detail}`);
 export const fieldForbidden = (field: string, detail: string): FieldError =>
-  fieldError('FieldValueForbidden', field, `Forbidden: ${detail}`);
+  fieldError('FieldValueForbidden', field, detail === '' ? 'Forbidden' : `Forbidden: ${detail}`);
 export const fieldNotSupported = (field: string, value: unknown, supported: readonly string[]): FieldError => {
   countWork(4 * supported.length);
   const list = supported.map((one) => JSON.stringify(one)).join(', ');

@@ -7,6 +7,7 @@ import type {
 import type { ResourceRule, SelfSubjectRulesReview } from '../api/authorization/rules-review.ts';
 import { badRequest, type FieldError, fieldInvalid, invalid } from '../errors.ts';
 import type { RequestContext, UserInfo } from '../request.ts';
+import { BASELINE_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { AccessAttributes, Authorizer, PolicyRule } from './authorizer.ts';
 import { ignoredSelectors, selectorErrors, selectorsIn } from './review-selectors.ts';
@@ -20,10 +21,11 @@ type RequestAttributes = Pick<SubjectAccessReviewSpec, 'resourceAttributes' | 'n
 export async function reviewSubjectAccess(
   review: SubjectAccessReview,
   authorizer: Authorizer,
+  features = BASELINE_FEATURES,
 ): Promise<SubjectAccessReview> {
   const { spec } = review;
   refuse('SubjectAccessReview', [
-    ...attributesErrors(spec),
+    ...attributesErrors(spec, features),
     ...subjectErrors(spec),
     ...metadataErrors(review.metadata),
   ]);
@@ -35,8 +37,9 @@ export async function reviewSelfAccess(
   review: SelfSubjectAccessReview,
   context: RequestContext,
   authorizer: Authorizer,
+  features = BASELINE_FEATURES,
 ): Promise<SelfSubjectAccessReview> {
-  refuse('SelfSubjectAccessReview', [...attributesErrors(review.spec), ...metadataErrors(review.metadata)]);
+  refuse('SelfSubjectAccessReview', [...attributesErrors(review.spec, features), ...metadataErrors(review.metadata)]);
   return { ...review, status: await decide(review.spec, context.user, authorizer) };
 }
 
@@ -45,11 +48,12 @@ export async function reviewLocalAccess(
   review: LocalSubjectAccessReview,
   namespace: string,
   authorizer: Authorizer,
+  features = BASELINE_FEATURES,
 ): Promise<LocalSubjectAccessReview> {
   const { spec } = review;
   const { resourceAttributes: asked, nonResourceAttributes: path } = spec;
   const errors = [
-    ...attributesErrors(spec),
+    ...attributesErrors(spec, features),
     ...subjectErrors(spec),
     ...metadataErrors(review.metadata, 'must be empty except for namespace'),
   ];
@@ -106,19 +110,16 @@ const resourceRule = ({ verbs, apiGroups, resources, resourceNames }: PolicyRule
   ...(resourceNames === undefined ? {} : { resourceNames: [...resourceNames] }),
 });
 
-function attributesErrors({ resourceAttributes, nonResourceAttributes }: RequestAttributes): readonly FieldError[] {
-  if (resourceAttributes !== undefined && nonResourceAttributes !== undefined) {
-    const why = 'cannot be specified in combination with resourceAttributes';
-    return [
-      fieldInvalid('spec.nonResourceAttributes', nonResourceAttributes, why),
-      ...selectorErrors(resourceAttributes),
-    ];
-  }
-  if (resourceAttributes === undefined && nonResourceAttributes === undefined) {
-    const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified';
-    return [fieldInvalid('spec.resourceAttributes', null, why)];
-  }
-  return resourceAttributes === undefined ? [] : selectorErrors(resourceAttributes);
+function attributesErrors(spec: RequestAttributes, features: Features): readonly FieldError[] {
+  const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
+  const ofSelectors = resource === undefined ? [] : selectorErrors(resource);
+  if ((resource === undefined) !== (path === undefined)) return ofSelectors;
+  const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified';
+  if (isAvailable(features, { since: '1.37' }))
+    return [fieldInvalid('spec', path ? { Path: path.path ?? '', Verb: path.verb ?? '' } : null, why), ...ofSelectors];
+  if (path === undefined) return [fieldInvalid('spec.resourceAttributes', null, why)];
+  const both = 'cannot be specified in combination with resourceAttributes';
+  return [fieldInvalid('spec.nonResourceAttributes', path, both), ...ofSelectors];
 }
 
 const subjectErrors = ({ user = '', groups = [] }: SubjectAccessReviewSpec): readonly FieldError[] =>

@@ -21,6 +21,7 @@ export interface Given {
   readonly args: readonly Argument[];
   /** See `CostModel`. */
   readonly isLegacy: boolean;
+  readonly ignoresGlobalMatches: boolean;
 }
 
 export interface CallEstimate {
@@ -137,8 +138,8 @@ const partOfUrl =
   ({ target, isLegacy }) =>
     isLegacy ? undefined : target && { cost: fixed(1), size: times(target.size, { min: 1, max: growth }) };
 
-const matches: Estimate = ({ target, args, isLegacy }) => {
-  if (isLegacy && target === undefined) return undefined;
+const matches: Estimate = ({ target, args, ignoresGlobalMatches }) => {
+  if (ignoresGlobalMatches && target === undefined) return undefined;
   const [subject, pattern] = target === undefined ? args : [target, ...args];
   return subject && pattern && { cost: search(subject.size, pattern.size) };
 };

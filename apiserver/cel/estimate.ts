@@ -22,6 +22,8 @@ export interface CostModel {
   readonly variable: string | undefined;
   /** Selects the estimates of Kubernetes up to 1.37. Each of the two models rejects some rules that the other accepts. */
   readonly isLegacy: boolean;
+  /** Up to Kubernetes 1.36, `matches(text, pattern)` has no estimate of its own, unlike `text.matches(pattern)`. */
+  readonly ignoresGlobalMatches: boolean;
 }
 
 /** The sizes of the keys and values of a list or map. */
@@ -45,15 +47,17 @@ class Estimator {
   readonly #declared: Type;
   readonly #variable: string | undefined;
   readonly #isLegacy: boolean;
+  readonly #ignoresGlobalMatches: boolean;
   readonly #sizes = new Map<Node, Range>();
   readonly #entries = new Map<Node, Entries>();
   /** The path of each node's value in the declared data. */
   readonly #paths = new Map<Node, readonly string[]>();
   readonly #locals = new Map<string, Local[]>();
 
-  constructor(checked: Checked, { declared, variable, isLegacy }: CostModel) {
+  constructor(checked: Checked, { declared, variable, isLegacy, ignoresGlobalMatches }: CostModel) {
     this.#variable = variable;
     this.#isLegacy = isLegacy;
+    this.#ignoresGlobalMatches = ignoresGlobalMatches;
     this.#checked = checked;
     this.#declared = declared;
   }
@@ -170,6 +174,7 @@ class Estimator {
     const before = member && target !== undefined ? this.cost(target) : EMPTY;
     const given = {
       isLegacy: this.#isLegacy,
+      ignoresGlobalMatches: this.#ignoresGlobalMatches,
       target: member && target !== undefined ? this.#argument(target) : undefined,
       args: args.map((arg) => this.#argument(arg)),
     };
@@ -302,7 +307,7 @@ class Estimator {
     };
     const sorted = estimateCall(
       { name: 'sort', params: [list.type] },
-      { target: list, args: [], isLegacy: this.#isLegacy },
+      { target: list, args: [], isLegacy: this.#isLegacy, ignoresGlobalMatches: this.#ignoresGlobalMatches },
     );
     if (sorted.size !== undefined) this.#sizes.set(node, sorted.size);
     this.#entries.delete(node);

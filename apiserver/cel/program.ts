@@ -47,6 +47,7 @@ export function compileExpression(source: string, environment: Environment): Pro
   if (checked.problems.length > 0) throw new ExpressionError(problemsText(source, checked.problems));
   const run = prepared(root, checked);
   const isLegacy = environment.serves?.({ until: '1.37' }) ?? false;
+  const ignoresGlobalMatches = environment.serves?.({ until: '1.36' }) ?? false;
   return {
     source,
     type: checked.type,
@@ -61,7 +62,7 @@ export function compileExpression(source: string, environment: Environment): Pro
         budget?.spend(frame.cost);
       }
     },
-    estimate: (declared, variable) => estimate(root, checked, { declared, variable, isLegacy }),
+    estimate: (declared, variable) => estimate(root, checked, { declared, variable, isLegacy, ignoresGlobalMatches }),
   };
 }
 

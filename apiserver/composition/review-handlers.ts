@@ -18,7 +18,7 @@ interface ReviewParts {
 
 /** Returns the handlers of the kinds that are computed rather than stored: reviews and token requests. */
 export function reviewHandlers(
-  { clock, random, serviceAccounts }: ServerSettings,
+  { clock, random, serviceAccounts, tuning }: ServerSettings,
   { tokens, authorizer, lookup }: ReviewParts,
 ): Omit<Parameters<typeof builtInResources>[0], 'serviceClaims'> {
   const { signing, issuers, apiAudiences, maxTokenSeconds, extendsTokens = true } = serviceAccounts;
@@ -43,9 +43,10 @@ export function reviewHandlers(
     reviewToken: (review) => reviewToken(review, tokens, apiAudiences),
     apiAudiences,
     reviewSelf,
-    reviewSubjectAccess: (review) => reviewSubjectAccess(review, authorizer),
-    reviewSelfAccess: (review, context) => reviewSelfAccess(review, context, authorizer),
-    reviewLocalAccess: (review, context) => reviewLocalAccess(review, context.info.namespace, authorizer),
+    reviewSubjectAccess: (review) => reviewSubjectAccess(review, authorizer, tuning?.features),
+    reviewSelfAccess: (review, context) => reviewSelfAccess(review, context, authorizer, tuning?.features),
+    reviewLocalAccess: (review, context) =>
+      reviewLocalAccess(review, context.info.namespace, authorizer, tuning?.features),
     reviewSelfRules: (review, context) => reviewSelfRules(review, context, authorizer),
     customResourceDefinitions: crdStrategy,
   };

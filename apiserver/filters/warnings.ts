@@ -30,9 +30,10 @@ export class Warnings {
     let left: number = FILTER_LIMITS.maxWarningChars;
     const values: string[] = [];
     for (const text of texts) {
+      // The warning that exceeds the limit is the last one.
+      if (left <= 0) break;
       const shown = text.slice(0, cut);
       left -= shown.length;
-      if (left < 0) break;
       values.push(`299 - "${asHeader(shown)}"`);
     }
     return values;

@@ -3,6 +3,7 @@ import type { JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { servedShape } from '../scheme/served-shapes.ts';
 import type { Steps } from '../scheme/steps.ts';
+import { withPublishedRequired } from './required-fields.ts';
 import { type Dialect, definitionJson, refTo } from './schema-json.ts';
 
 /** The named shapes that a document refers to, and those that these refer to. */
@@ -45,6 +46,8 @@ export class DefinitionSet {
 
   #add(schema: Schema): void {
     if (schema.name === undefined || this.#known.has(schema.name)) return;
-    this.#known.set(schema.name, schema.published === undefined ? servedShape(schema, this.#features) : schema);
+    const features = this.#features;
+    const isBuiltIn = schema.published === undefined;
+    this.#known.set(schema.name, isBuiltIn ? withPublishedRequired(servedShape(schema, features), features) : schema);
   }
 }

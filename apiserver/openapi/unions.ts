@@ -8,6 +8,8 @@ const UNIONS: ReadonlyMap<string, readonly [string | undefined, readonly string[
   ['io.k8s.api.flowcontrol.v1.LimitResponse', ['type', ['queuing']]],
   ['io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationSpec', ['type', ['exempt', 'limited']]],
   ['io.k8s.api.flowcontrol.v1.Subject', ['kind', ['group', 'serviceAccount', 'user']]],
+  ['io.k8s.api.scheduling.v1alpha3.WorkloadPodGroupDisruptionMode', [undefined, ['all', 'single']]],
+  ['io.k8s.api.scheduling.v1alpha3.WorkloadPodGroupSchedulingPolicy', [undefined, ['basic', 'gang']]],
 ]);
 
 /** Returns the x-kubernetes-unions of a built-in definition, or nothing. Only the documents use them. */

@@ -29,6 +29,8 @@ export interface MetadataChecks {
   /** The checks for every subresource that writes the object. */
   readonly onStatus: readonly ('create' | 'update')[];
   readonly finalizersNeedDomain: boolean;
+  /** The error for an owner reference has its index. */
+  readonly indexesOwners?: boolean;
 }
 
 /**
@@ -84,6 +86,8 @@ export interface Strategy {
   ) => Steps<readonly FieldError[]>;
   /** `validateUpdate` checks the whole object, so `validate` is not run before it. */
   readonly validatesUpdatesWhole?: boolean;
+  /** A rejection lists equal causes once. */
+  readonly hasDistinctCauses?: boolean;
   /** Defaults to the checks for custom resources. */
   readonly metadataChecks?: MetadataChecks;
   /**

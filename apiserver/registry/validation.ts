@@ -1,8 +1,13 @@
-import { type FieldError, fieldInvalidAsWhole, invalid } from '../errors.ts';
+import { type FieldError, fieldInvalidAsWhole, firstThatFit, invalid } from '../errors.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
-import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';
+import {
+  type MetadataRules,
+  validateFinalizerNames,
+  validateObjectMeta,
+  validateObjectMetaUpdate,
+} from '../scheme/metadata.ts';
 import { pathSegment, subdomainName } from '../scheme/names.ts';
 import { eachStepIn, type Steps } from '../scheme/steps.ts';
 import { updating } from '../scheme/stored-expressions.ts';
@@ -18,6 +23,7 @@ const OF_CUSTOM_RESOURCES: MetadataChecks = {
   onUpdate: ['update'],
   onStatus: ['update'],
   finalizersNeedDomain: false,
+  indexesOwners: true,
 };
 
 /** Errors: ApiError 422 with a cause per fault. */
@@ -125,7 +131,7 @@ function* changedMetadataErrors(
   const { onUpdate, onStatus } = definition.strategy.metadataChecks ?? OF_CUSTOM_RESOURCES;
   let errors = commonMetadataErrors(definition, metadata);
   yield;
-  errors = errors.concat(validateObjectMetaUpdate(metadata, before));
+  errors = errors.concat(validateObjectMetaUpdate(metadata, before, rulesOf(definition)));
   for (const check of subresource?.type === 'part' ? onStatus : onUpdate) {
     yield;
     errors = errors.concat(ownMetadataErrors(definition, check, metadata, before));
@@ -135,23 +141,36 @@ function* changedMetadataErrors(
 }
 
 /** The checks for every resource: names need only be usable in a path. */
-const commonMetadataErrors = ({ scope }: ResourceDefinition, metadata: ObjectMeta): readonly FieldError[] =>
-  validateObjectMeta(metadata, { namespaced: scope === 'Namespaced', validateName: pathSegment });
+const commonMetadataErrors = (definition: ResourceDefinition, metadata: ObjectMeta): readonly FieldError[] =>
+  validateObjectMeta(metadata, { ...rulesOf(definition), validateName: pathSegment });
+
+const rulesOf = ({ scope, strategy: { metadataChecks = OF_CUSTOM_RESOURCES } }: ResourceDefinition): MetadataRules => ({
+  namespaced: scope === 'Namespaced',
+  indexesOwners: metadataChecks.indexesOwners === true,
+});
 
 function ownMetadataErrors(
-  { scope, strategy }: ResourceDefinition,
+  definition: ResourceDefinition,
   check: 'create' | 'update',
   metadata: ObjectMeta,
   old: ObjectMeta,
 ): readonly FieldError[] {
-  const { validateName = subdomainName, metadataChecks } = strategy;
+  const { validateName = subdomainName, metadataChecks } = definition.strategy;
   const errors =
     check === 'create'
-      ? validateObjectMeta(metadata, { namespaced: scope === 'Namespaced', validateName })
-      : validateObjectMetaUpdate(metadata, old);
+      ? validateObjectMeta(metadata, { ...rulesOf(definition), validateName })
+      : validateObjectMetaUpdate(metadata, old, rulesOf(definition));
   return metadataChecks?.finalizersNeedDomain === true ? [...errors, ...validateFinalizerNames(metadata)] : errors;
 }
 
 function refuse(definition: ResourceDefinition, object: KubeObject, errors: readonly FieldError[]): void {
-  if (errors.length > 0) throw invalid(definition, nameOf(object), errors);
+  if (errors.length === 0) return;
+  throw invalid(definition, nameOf(object), definition.strategy.hasDistinctCauses ? distinct(errors) : errors);
+}
+
+function distinct(errors: readonly FieldError[]): readonly FieldError[] {
+  // Only those that fit into a Status are compared, which bounds the work.
+  const first = firstThatFit(errors, ({ field, message }) => field.length + message.length);
+  const byText = new Map(first.map((error) => [`${error.field}: ${error.message}`, error]));
+  return [...byText.values()].concat(errors.slice(first.length));
 }

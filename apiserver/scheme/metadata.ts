@@ -8,6 +8,8 @@ import { dns1123Label, labelValue, qualifiedName, subdomainName } from './names.
 /** The rules of metadata that differ between resources. */
 export interface MetadataRules {
   readonly namespaced: boolean;
+  /** The error for an owner reference has its index, as from Kubernetes 1.37. */
+  readonly indexesOwners?: boolean;
   /** Default: DNS subdomain. */
   readonly validateName?: (name: string, prefix: boolean) => readonly string[];
 }
@@ -22,7 +24,7 @@ export function validateObjectMeta(metadata: ObjectMeta, rules: MetadataRules): 
   if (name === '') errors.push(fieldRequired('metadata.name', 'name or generateName is required'));
   else for (const text of validateName(name, false)) errors.push(fieldInvalid('metadata.name', name, text));
   errors.push(...validateNamespace(namespace, namespaced));
-  errors.push(...validateCommon(metadata), ...validateFinalizers(finalizers));
+  errors.push(...validateCommon(metadata, rules), ...validateFinalizers(finalizers));
   return errors;
 }
 
@@ -39,7 +41,11 @@ const SERVER_KEPT = [
  * Validates the metadata of a changed object. The fields that only the server sets (uid, creationTimestamp,
  * deletionTimestamp) must already have been taken from the old object. Source: ValidateObjectMetaUpdate.
  */
-export function validateObjectMetaUpdate(next: ObjectMeta, old: ObjectMeta): readonly FieldError[] {
+export function validateObjectMetaUpdate(
+  next: ObjectMeta,
+  old: ObjectMeta,
+  rules: Pick<MetadataRules, 'indexesOwners'> = {},
+): readonly FieldError[] {
   const errors: FieldError[] = [];
   for (const field of SERVER_KEPT) {
     if ((next[field] ?? '') !== (old[field] ?? '')) {
@@ -59,7 +65,7 @@ export function validateObjectMetaUpdate(next: ObjectMeta, old: ObjectMeta): rea
       );
     }
   }
-  errors.push(...validateCommon(next));
+  errors.push(...validateCommon(next, rules));
   return errors;
 }
 
@@ -82,7 +88,7 @@ function validateNamespace(namespace: string, namespaced: boolean): readonly Fie
   return dns1123Label(namespace).map((text) => fieldInvalid(field, namespace, text));
 }
 
-function validateCommon(metadata: ObjectMeta): readonly FieldError[] {
+function validateCommon(metadata: ObjectMeta, rules: Pick<MetadataRules, 'indexesOwners'>): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { generation = 0, labels, annotations, ownerReferences = [] } = metadata;
   if (generation < 0) {
@@ -90,7 +96,7 @@ function validateCommon(metadata: ObjectMeta): readonly FieldError[] {
   }
   errors.push(...validateLabels(labels, 'metadata.labels'));
   errors.push(...validateAnnotations(annotations));
-  return [...errors, ...validateOwners(ownerReferences), ...validateManagers(metadata)];
+  return [...errors, ...validateOwners(ownerReferences, rules), ...validateManagers(metadata)];
 }
 
 const MAX_MANAGER_BYTES = 128;
@@ -133,18 +139,25 @@ export function validateAnnotations(
   return errors;
 }
 
-function validateOwners(owners: readonly OwnerReference[]): readonly FieldError[] {
+const NOT_EMPTY = 'must not be empty';
+
+function validateOwners(
+  owners: readonly OwnerReference[],
+  { indexesOwners }: Pick<MetadataRules, 'indexesOwners'>,
+): readonly FieldError[] {
   const errors: FieldError[] = [];
   let controller = '';
-  // The messages do not identify the owner that they refer to.
-  const field = 'metadata.ownerReferences';
-  for (const owner of owners) {
+  for (const [i, owner] of owners.entries()) {
     const { apiVersion, kind, name } = owner;
-    if (!/^(?:[^/]*\/)?[^/]+$/.test(apiVersion))
-      errors.push(fieldInvalid(`${field}.apiVersion`, apiVersion, 'version must not be empty'));
-    for (const part of ['kind', 'name', 'uid'] as const) {
-      if (owner[part] === '') errors.push(fieldInvalid(`${field}.${part}`, '', 'must not be empty'));
+    const field = indexesOwners ? `metadata.ownerReferences[${i}]` : 'metadata.ownerReferences';
+    const empty = (part: string): FieldError =>
+      indexesOwners ? fieldRequired(`${field}.${part}`, NOT_EMPTY) : fieldInvalid(`${field}.${part}`, '', NOT_EMPTY);
+    if (apiVersion === '' && indexesOwners) errors.push(empty('apiVersion'));
+    else if (!/^(?:[^/]*\/)?[^/]+$/.test(apiVersion)) {
+      const why = indexesOwners ? 'must be <group>/<version> or <version>' : `version ${NOT_EMPTY}`;
+      errors.push(fieldInvalid(`${field}.apiVersion`, apiVersion, why));
     }
+    for (const part of ['kind', 'name', 'uid'] as const) if (owner[part] === '') errors.push(empty(part));
     if (apiVersion === 'v1' && kind === 'Event') {
       errors.push(fieldInvalid(field, owner, '/v1, Kind=Event is disallowed from being an owner'));
     }

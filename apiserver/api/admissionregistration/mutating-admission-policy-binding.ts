@@ -5,7 +5,7 @@ import { defineKind } from '../define-kind.ts';
 import { matchResources, paramRef } from './match-resources.ts';
 import { mutableOperations, paramRefText, validateBindingSpec } from './policy-rules.ts';
 import { defaultMatchResources } from './rules.ts';
-import { reservingStaticNames } from './static-names.ts';
+import { reservingStaticNames, staticNameWarnings } from './static-names.ts';
 
 export const mutatingAdmissionPolicyBindingSpec = shape(
   'io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicyBindingSpec',
@@ -52,6 +52,7 @@ export const mutatingAdmissionPolicyBindings = defineKind(mutatingAdmissionPolic
   categories: ['api-extensions'],
   scope: 'Cluster',
   variants: reservingStaticNames(),
+  warnings: staticNameWarnings,
   availability: { since: '1.36' },
   metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
   olderVersions: { v1alpha1: {}, v1beta1: {} },

@@ -5,7 +5,7 @@ import { same } from '../meta/rules.ts';
 import { type MutatingAdmissionPolicy, mutatingAdmissionPolicy } from './mutating-admission-policy.ts';
 import { paramKindText, policyTypes, validateMutation, validatePolicySpec } from './policy-rules.ts';
 import { defaultMatchResources, oneOf, REINVOCATION_POLICIES } from './rules.ts';
-import { reservingStaticNames } from './static-names.ts';
+import { reservingStaticNames, staticNameWarnings } from './static-names.ts';
 
 /** MutatingAdmissionPolicy: mutations written in CEL. Source: Kubernetes admissionregistration/v1. */
 export const mutatingAdmissionPolicies = defineKind(mutatingAdmissionPolicy, {
@@ -13,6 +13,7 @@ export const mutatingAdmissionPolicies = defineKind(mutatingAdmissionPolicy, {
   categories: ['api-extensions'],
   scope: 'Cluster',
   variants: reservingStaticNames(),
+  warnings: staticNameWarnings,
   availability: { since: '1.36' },
   metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
   olderVersions: { v1alpha1: {}, v1beta1: {} },

@@ -4,6 +4,7 @@ import { webhooksV1beta1 } from '../stored-versions/webhooks.ts';
 import { mutatingWebhookConfiguration } from './mutating-webhook-configuration.ts';
 import { reservingStaticNames } from './static-names.ts';
 import { defaultWebhooks, validateWebhooks } from './webhook-rules.ts';
+import { webhookWarnings } from './webhook-warnings.ts';
 
 /** MutatingWebhookConfiguration. Source: Kubernetes admissionregistration/v1, registry/admissionregistration. */
 export const mutatingWebhookConfigurations = defineKind(mutatingWebhookConfiguration, {
@@ -11,6 +12,7 @@ export const mutatingWebhookConfigurations = defineKind(mutatingWebhookConfigura
   categories: ['api-extensions'],
   scope: 'Cluster',
   variants: reservingStaticNames(),
+  warnings: webhookWarnings,
   metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
   olderVersions: { v1beta1: webhooksV1beta1 },
   undelete: { wave: 'last' },

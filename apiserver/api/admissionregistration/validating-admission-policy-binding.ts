@@ -7,7 +7,7 @@ import { defineKind } from '../define-kind.ts';
 import { matchResources, paramRef } from './match-resources.ts';
 import { paramRefText, validateBindingSpec } from './policy-rules.ts';
 import { defaultMatchResources, oneOf } from './rules.ts';
-import { reservingStaticNames } from './static-names.ts';
+import { reservingStaticNames, staticNameWarnings } from './static-names.ts';
 
 export const validatingAdmissionPolicyBindingSpec = shape(
   'io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec',
@@ -64,6 +64,7 @@ export const validatingAdmissionPolicyBindings = defineKind(validatingAdmissionP
   categories: ['api-extensions'],
   scope: 'Cluster',
   variants: reservingStaticNames(),
+  warnings: staticNameWarnings,
   metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
   olderVersions: { v1alpha1: {}, v1beta1: {} },
   undelete: { wave: 'last' },

@@ -11,7 +11,7 @@ import {
   validateValidation,
 } from './policy-rules.ts';
 import { defaultMatchResources } from './rules.ts';
-import { reservingStaticNames } from './static-names.ts';
+import { reservingStaticNames, staticNameWarnings } from './static-names.ts';
 import { type ValidatingAdmissionPolicy, validatingAdmissionPolicy } from './validating-admission-policy.ts';
 
 /** ValidatingAdmissionPolicy: validations written in CEL. Source: Kubernetes admissionregistration/v1. */
@@ -20,6 +20,7 @@ export const validatingAdmissionPolicies = defineKind(validatingAdmissionPolicy,
   categories: ['api-extensions'],
   scope: 'Cluster',
   variants: reservingStaticNames(),
+  warnings: staticNameWarnings,
   metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
   olderVersions: { v1alpha1: {}, v1beta1: {} },
   subresources: [

@@ -4,6 +4,7 @@ import { webhooksV1beta1 } from '../stored-versions/webhooks.ts';
 import { reservingStaticNames } from './static-names.ts';
 import { validatingWebhookConfiguration } from './validating-webhook-configuration.ts';
 import { defaultWebhooks, validateWebhooks } from './webhook-rules.ts';
+import { webhookWarnings } from './webhook-warnings.ts';
 
 /** ValidatingWebhookConfiguration. Source: Kubernetes admissionregistration/v1, registry/admissionregistration. */
 export const validatingWebhookConfigurations = defineKind(validatingWebhookConfiguration, {
@@ -11,6 +12,7 @@ export const validatingWebhookConfigurations = defineKind(validatingWebhookConfi
   categories: ['api-extensions'],
   scope: 'Cluster',
   variants: reservingStaticNames(),
+  warnings: webhookWarnings,
   metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
   olderVersions: { v1beta1: webhooksV1beta1 },
   undelete: { wave: 'last' },

@@ -16,7 +16,7 @@ import { defineKind, statusOf } from '../define-kind.ts';
 import { serves } from '../gates/serving.ts';
 import { goForm, inKeyOrder } from '../meta/go-form.ts';
 import { selectorText, selects, validateLabelSelector } from '../meta/label-selector.ts';
-import { atMostAll, countOrPercent, nonNegative, same, sizeOf } from '../meta/rules.ts';
+import { atMostAll, countOrPercent, immutable, nonNegative, sizeOf } from '../meta/rules.ts';
 import { changedTemplateWarnings, validateRestarts, validateWorkloadSelector } from './replicated-template.ts';
 import { notDecremented, validateStatusCounts } from './status-counts.ts';
 
@@ -45,7 +45,7 @@ export const statefulSetUpdateStrategy = shape(
         'From Kubernetes 1.38, Recreate deletes all old Pods first. Defaults to RollingUpdate.',
       {
         enum: ['OnDelete', 'RollingUpdate'],
-        later: { since: '1.38', enum: ['OnDelete', 'Recreate', 'RollingUpdate'] },
+        later: { since: '1.37', enum: ['OnDelete', 'Recreate', 'RollingUpdate'] },
       },
     ),
     rollingUpdate: message(
@@ -360,21 +360,13 @@ function validateRetention(policy: StatefulSetPersistentVolumeClaimRetentionPoli
   });
 }
 
-/** The other fields of the spec cannot change. */
-const MUTABLE = [
-  'replicas',
-  'template',
-  'updateStrategy',
-  'minReadySeconds',
-  'ordinals',
-  'revisionHistoryLimit',
-  'persistentVolumeClaimRetentionPolicy',
-] as const;
+const IMMUTABLE = ['selector', 'volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const;
 
 function validateChange(next: StatefulSetSpec, old: StatefulSetSpec): readonly FieldError[] {
-  const fixed = (spec: StatefulSetSpec): unknown =>
-    Object.fromEntries(Object.entries(spec).filter(([name]) => !(MUTABLE as readonly string[]).includes(name)));
-  if (same(fixed(next), fixed(old))) return [];
+  const errors = IMMUTABLE.flatMap((name) =>
+    immutable(next[name], old[name], `spec.${name}`, statefulSetSpec.properties?.[name]),
+  );
+  if (errors.length === 0 || serves({ since: '1.37' })) return errors;
   const why =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
   return [fieldForbidden('spec', why)];

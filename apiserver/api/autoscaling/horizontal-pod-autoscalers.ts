@@ -98,6 +98,9 @@ export const cpuMetric = (averageUtilization: number): MetricSpec => ({
 });
 
 export const validateAutoscalerStatus = (status: HorizontalPodAutoscaler['status']): readonly FieldError[] => [
+  ...(status.conditions ?? []).flatMap(({ observedGeneration }, i) =>
+    nonNegative(observedGeneration, `status.conditions[${i}].observedGeneration`),
+  ),
   ...nonNegative(status.currentReplicas, 'status.currentReplicas'),
   ...nonNegative(status.desiredReplicas, 'status.desiredReplicas'),
 ];

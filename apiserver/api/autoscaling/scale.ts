@@ -7,6 +7,7 @@ import { type ObjectMeta, objectMeta } from '../../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta } from '../../scheme/metadata.ts';
 import { type Infer, int32, kind, message, type Shape, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, type ColumnOf, column } from '../columns.ts';
+import { serves } from '../gates/serving.ts';
 import { nonNegative } from '../meta/rules.ts';
 
 export const scaleSpec = shape(
@@ -99,9 +100,10 @@ function asScale<T extends Scalable>(object: T, { replicas, observed, selector }
 const withoutUndefined = (metadata: ObjectMeta): ObjectMeta =>
   Object.fromEntries(Object.entries(metadata).filter(([, value]) => value !== undefined));
 
-/** The managers that a client sends to a subresource are ignored. */
+/** The managers that a client sends to a subresource are ignored. From 1.37, so is the validity of its other metadata. */
 const validateScale = ({ metadata: { managedFields: _, ...metadata }, spec }: Scale): readonly FieldError[] => [
-  ...validateObjectMeta(metadata as JsonObject, { namespaced: true }),
-  ...validateFinalizerNames(metadata),
+  ...(serves({ until: '1.36' })
+    ? [...validateObjectMeta(metadata as JsonObject, { namespaced: true }), ...validateFinalizerNames(metadata)]
+    : []),
   ...nonNegative(spec.replicas, 'spec.replicas'),
 ];

@@ -58,7 +58,7 @@ function validateHasLabel({ labels }: ObjectMeta, label: string, value: string):
 }
 
 /** The Pod of each index is named after the Job and the index, and has that as its host name. */
-function validateHostNames({ metadata: { name = '' }, spec }: Job): readonly FieldError[] {
+export function validateHostNames({ metadata: { name = '' }, spec }: Job): readonly FieldError[] {
   if (spec.completionMode !== 'Indexed' || (spec.completions ?? 0) <= 0) return [];
   const longest = `${name}-${(spec.completions ?? 0) - 1}`;
   if (dns1123Label(longest).length === 0) return [];

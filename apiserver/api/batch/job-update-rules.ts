@@ -8,14 +8,22 @@ import { type PodSpec, type PodTemplateSpec, podSpec, podTemplateSpec } from '..
 import { serves } from '../gates/serving.ts';
 import { immutable } from '../meta/rules.ts';
 import { type Job, type JobSpec, jobSpec } from './job.ts';
-import { CONTROLLER_UID_LABEL, JOB_NAME_LABEL, validateJob, validateWholeSpec } from './job-rules.ts';
+import {
+  CONTROLLER_UID_LABEL,
+  JOB_NAME_LABEL,
+  validateHostNames,
+  validateJob,
+  validateWholeSpec,
+} from './job-rules.ts';
 import { isConditionTrue } from './job-status-rules.ts';
 
 /** Rules for changes of a Job. Source: Kubernetes apis/batch/validation ValidateJobUpdate, registry/batch/job. */
 export function validateJobUpdate(next: Job, old: Job): readonly FieldError[] {
   const { labels = {} } = old.spec.template.metadata;
+  const hasPrefixedLabels = labels[JOB_NAME_LABEL] !== undefined && labels[CONTROLLER_UID_LABEL] !== undefined;
+  const isCheckedAsNew = serves({ until: '1.36' });
   return [
-    ...validateJob(next, labels[JOB_NAME_LABEL] !== undefined && labels[CONTROLLER_UID_LABEL] !== undefined),
+    ...(isCheckedAsNew ? validateJob(next, hasPrefixedLabels) : []),
     ...validateWholeSpec(next.spec, 'spec'),
     ...validateCompletions(next.spec, old.spec),
     ...immutable(next.spec.selector, old.spec.selector, 'spec.selector', labelSelector),
@@ -23,6 +31,7 @@ export function validateJobUpdate(next: Job, old: Job): readonly FieldError[] {
     ...(['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const).flatMap(
       (field) => immutable(next.spec[field], old.spec[field], `spec.${field}`, jobSpec.properties?.[field]),
     ),
+    ...(isCheckedAsNew ? [] : validateHostNames(next)),
   ];
 }
 

@@ -43,7 +43,6 @@ export const podCertificateRequests = defineKind(podCertificateRequest, {
           .sort()
           .map((key) => `${key}=${all[key]}`)
           .join(',') || '<none>',
-      { priority: 1 },
     ),
   ],
 });

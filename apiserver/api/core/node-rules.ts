@@ -55,7 +55,11 @@ export function validateNodeChange({ metadata, spec, status }: Node, { spec: bef
   }
   errors.push(...validatePodCidrChange(spec.podCIDRs ?? [], before.podCIDRs ?? []));
   if ((before.providerID ?? '') !== '' && before.providerID !== spec.providerID)
-    errors.push(fieldForbidden('spec.providerID', 'node updates may not change providerID except from "" to valid'));
+    errors.push(
+      serves({ since: '1.37' })
+        ? fieldInvalid('spec.providerID', null, `field cannot be ${spec.providerID ? 'modified' : 'cleared'} once set`)
+        : fieldForbidden('spec.providerID', 'node updates may not change providerID except from "" to valid'),
+    );
   if (spec.configSource !== undefined)
     errors.push(...validateConfigSource(spec.configSource, 'spec.configSource', { inStatus: false }));
   for (const part of ['assigned', 'active', 'lastKnownGood'] as const) {

@@ -161,7 +161,15 @@ const validateUsers = (statuses: readonly ContainerStatus[], field: string, isWi
     if (isWindows) return [fieldForbidden(place, 'cannot be set for a windows pod')];
     return [
       // An image may run as any user of Linux, and the kubelet must be able to report it.
-      ...(linux.uid >= 0 && linux.uid < 2 ** 32 ? [] : unixId(linux.uid, `${place}.uid`)),
+      ...(linux.uid >= 0 && linux.uid < 2 ** 32
+        ? []
+        : [
+            fieldInvalid(
+              `${place}.uid`,
+              linux.uid,
+              `must be between 0 and ${serves({ since: '1.37' }) ? 2 ** 32 - 1 : 2 ** 31 - 1}, inclusive`,
+            ),
+          ]),
       ...unixId(linux.gid, `${place}.gid`),
       ...(linux.supplementalGroups ?? []).flatMap((id, j) => unixId(id, `${place}.supplementalGroups[${j}]`)),
     ];

@@ -1,4 +1,5 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { serves } from '../gates/serving.ts';
 import { same } from '../meta/rules.ts';
 import { mandatoryPriorityLevel } from './mandatory.ts';
 import type {
@@ -62,13 +63,23 @@ function validateSpec({ type, limited, exempt }: PriorityLevelConfigurationSpec)
       ...(exempt === undefined ? [] : validateExempt(exempt)),
     ];
   }
-  if (type !== 'Limited') return [fieldNotSupported('spec.type', type, ['Exempt', 'Limited'])];
+  if (type !== 'Limited') return typeErrors('spec', type, ['Exempt', 'Limited'], { exempt, limited });
   return [
     ...(exempt === undefined ? [] : [fieldForbidden('spec.exempt', 'must be nil if the type is Limited')]),
     ...(limited === undefined
       ? [fieldRequired('spec.limited', 'must not be empty when type is Limited')]
       : validateLimited(limited)),
   ];
+}
+
+/** Returns the errors of a union whose type is unknown. From 1.37, they include the members that are set. */
+function typeErrors(field: string, type: string, types: readonly string[], members: object): readonly FieldError[] {
+  const unsupported = fieldNotSupported(`${field}.type`, type, types);
+  if (serves({ until: '1.36' })) return [unsupported];
+  const forbidden = Object.entries(members).flatMap(([name, member]) =>
+    member === undefined ? [] : [fieldForbidden(`${field}.${name}`, '')],
+  );
+  return type === '' ? [...forbidden, fieldRequired(`${field}.type`, '')] : [unsupported, ...forbidden];
 }
 
 const shares = (value: number | undefined | null, field: string): readonly FieldError[] =>
@@ -101,7 +112,7 @@ function validateResponse({ type, queuing }: LimitResponse, field: string): read
     const why = 'must be nil if limited.limitResponse.type is not Limited';
     return queuing === undefined ? [] : [fieldForbidden(at, why)];
   }
-  if (type !== 'Queue') return [fieldNotSupported(`${field}.type`, type, ['Queue', 'Reject'])];
+  if (type !== 'Queue') return typeErrors(field, type, ['Queue', 'Reject'], { queuing });
   if (queuing === undefined) return [fieldRequired(at, 'must not be empty if limited.limitResponse.type is Limited')];
   return validateQueuing(queuing, at);
 }

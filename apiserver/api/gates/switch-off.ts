@@ -33,7 +33,7 @@ function restricted(kind: ResourceDefinition, features: Features): ResourceDefin
       for (const { parent, name } of unserved) delete parent[name];
     restrictions().settle?.(object);
   };
-  const { warnings, rules } = strategy;
+  const { warnings, rules, metadataChecks } = strategy;
   return {
     ...kind,
     subresources: available(kind.subresources, features).map((part) =>
@@ -41,6 +41,12 @@ function restricted(kind: ResourceDefinition, features: Features): ResourceDefin
     ),
     strategy: {
       ...strategy,
+      ...(metadataChecks &&
+        isAvailable(features, { since: '1.37' }) && {
+          metadataChecks: { ...metadataChecks, indexesOwners: true },
+          // CRDs and APIServices are validated by other libraries, which still repeat causes.
+          hasDistinctCauses: !['apiextensions.k8s.io', 'apiregistration.k8s.io'].includes(kind.group),
+        }),
       defaults: servedWith(features, (object) => {
         restrictions().settle?.(object);
         strategy.defaults?.(object);
@@ -77,7 +83,8 @@ function servedPart(part: Subresource, features: Features): Subresource {
     return { ...part, create };
   }
   const validation = part.validateUpdate && { validateUpdate: servedWith(features, part.validateUpdate) };
-  if (part.type === 'view') return { ...part, ...validation };
+  if (part.type === 'view')
+    return { ...part, ...validation, view: { ...part.view, write: servedWith(features, part.view.write) } };
   const warnings = part.warnings && { warnings: servedWith(features, part.warnings) };
   return { ...part, ...validation, ...warnings, prepareForUpdate: servedWith(features, part.prepareForUpdate) };
 }

@@ -9,6 +9,7 @@ import {
 import { repeats } from '../../scheme/lists.ts';
 import type { Condition } from '../../scheme/meta-v1.ts';
 import { qualifiedName } from '../../scheme/names.ts';
+import { serves } from '../gates/serving.ts';
 
 const STATUSES = ['False', 'True', 'Unknown'];
 const LONGEST_REASON = 1024;
@@ -25,15 +26,21 @@ export function validateConditions(
   const all = conditions ?? [];
   const isRepeated = repeats(all.map(({ type }) => type));
   return all.flatMap((condition, i) => [
-    ...(isRepeated[i] ? [fieldDuplicate(`${field}[${i}].type`, condition.type)] : []),
+    ...(isRepeated[i]
+      ? [fieldDuplicate(`${field}[${i}]${serves({ until: '1.36' }) ? '.type' : ''}`, condition.type)]
+      : []),
     ...validateCondition(condition, `${field}[${i}]`),
   ]);
 }
 
 function validateCondition(condition: Condition, field: string): readonly FieldError[] {
   const { type, status, observedGeneration = 0, lastTransitionTime, reason, message } = condition;
-  const errors = qualifiedName(type).map((text) => fieldInvalid(`${field}.type`, type, text));
-  if (!STATUSES.includes(status)) errors.push(fieldNotSupported(`${field}.status`, status, STATUSES));
+  const isMissing = (value: string): boolean => value === '' && serves({ since: '1.37' });
+  const errors = isMissing(type)
+    ? [fieldRequired(`${field}.type`, 'is required')]
+    : qualifiedName(type).map((text) => fieldInvalid(`${field}.type`, type, text));
+  if (isMissing(status)) errors.push(fieldRequired(`${field}.status`, ''));
+  else if (!STATUSES.includes(status)) errors.push(fieldNotSupported(`${field}.status`, status, STATUSES));
   if (observedGeneration < 0)
     errors.push(
       fieldInvalid(`${field}.observedGeneration`, observedGeneration, 'must be greater than or equal to zero'),

@@ -2,6 +2,7 @@ import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, field
 import { groupBy } from '../../scheme/lists.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
+import { serves } from '../gates/serving.ts';
 import { contains, parseCidr } from '../meta/ip.ts';
 import { cidrWarnings, legacyCidr } from '../meta/ip-rules.ts';
 import { selectorText, validateLabelSelector } from '../meta/label-selector.ts';
@@ -115,7 +116,10 @@ function validatePort({ protocol, port, endPort }: NetworkPolicyPort, field: str
   } else {
     errors.push(...portNumber(port, `${field}.port`));
     if (endPort === undefined) return errors;
-    if (endPort < port) errors.push(fieldInvalid(end, port, 'must be greater than or equal to `port`'));
+    if (endPort < port)
+      errors.push(
+        fieldInvalid(end, serves({ since: '1.37' }) ? endPort : port, 'must be greater than or equal to `port`'),
+      );
     errors.push(...portNumber(endPort, end));
   }
   return errors;

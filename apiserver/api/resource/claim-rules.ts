@@ -90,7 +90,7 @@ function validateRequest({ name, exactly, firstAvailable = [] }: DeviceRequest, 
   const several = firstAvailable.length > 0;
   if (exactly === undefined && !several) return [...errors, fieldRequired(field, why)];
   const both = exactly && several ? [fieldInvalid(field, undefined, `${why}, but multiple fields are set`)] : [];
-  if (both.length > 0 && serves({ since: '1.35' })) return [...errors, ...both];
+  if (both.length > 0 && serves({ since: '1.35', until: '1.36' })) return [...errors, ...both];
   const alternatives = validateList(
     firstAvailable,
     LIMITS.alternatives,

@@ -103,7 +103,6 @@ export const deviceTaintRules = defineKind(deviceTaintRule, {
       ],
     }),
   ],
-  strategy: { returnsDeleted: true },
   generationOf: ({ spec }) => spec,
   prepareForCreate: ({ spec: { taint } }, _context, nowMs) => {
     taint.timeAdded ??= timestamp(nowMs);

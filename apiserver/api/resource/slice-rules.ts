@@ -303,11 +303,12 @@ function validateRange({ default: chosen, validRange }: CapacityRequestPolicy, m
     if (value !== undefined && (less(value, '0') || less(MAX_INT64, value)))
       errors.push(ratcheted(fieldInvalid(`${field}.${part}`, value, `must be between 0 and ${MAX_INT64}`)));
   if (less(most, min)) wrong('min', min, `min is larger than capacity value: ${most}`);
-  if (less(chosen, min)) wrong('min', chosen, `default is less than min: ${min}`);
+  const namesDefault = serves({ since: '1.37' });
+  if (less(chosen, min)) wrong(namesDefault ? 'default' : 'min', chosen, `default is less than min: ${min}`);
   if (max !== undefined) {
     if (less(max, min)) wrong('max', min, `min is larger than max: ${max}`);
     if (less(most, max)) wrong('max', max, `max is larger than capacity value: ${most}`);
-    if (less(max, chosen)) wrong('max', chosen, `default is more than max: ${max}`);
+    if (less(max, chosen)) wrong(namesDefault ? 'default' : 'max', chosen, `default is more than max: ${max}`);
   }
   if (serves({ gate: 'DRAFractionalCapacityRange' }))
     errors.push(...validateFractions({ default: chosen, min, max, step }, at));

@@ -69,8 +69,9 @@ function flat(list: List, depth: bigint): Value {
 export const MAX_RANGE = 1_000_000n;
 
 function range(size: bigint): Value {
+  if (size < 0n) throw new EvaluationError(`lists.range: size must be non-negative, got ${size}`);
   if (size > MAX_RANGE) throw new EvaluationError(`lists.range: size ${size} exceeds maximum allowed (${MAX_RANGE})`);
-  return new List(Array.from({ length: Math.max(0, Number(size)) }, (_, i) => BigInt(i)));
+  return new List(Array.from({ length: Number(size) }, (_, i) => BigInt(i)));
 }
 
 const isIn = (list: List, value: Value): boolean => list.values().some((other) => equal(other, value));

@@ -25,9 +25,11 @@ function part(text: string, start: bigint, end: bigint): string {
 }
 
 /** The empty string matches at the start position. Nothing matches beyond the end. */
+const atMostLength = (text: string, index: bigint): bigint => BigInt(Math.min(Number(index), lengthOf(text)));
+
 function indexOf(text: string, sought: string, from = 0n): bigint {
   if (from < 0n) throw new EvaluationError(`index out of range: ${from}`);
-  if (sought === '') return from;
+  if (sought === '') return atMostLength(text, from);
   if (from >= BigInt(lengthOf(text))) return -1n;
   const found = text.indexOf(sought, slice(text, 0n, from).length);
   return found < 0 ? -1n : BigInt(lengthOf(text.slice(0, found)));
@@ -35,7 +37,7 @@ function indexOf(text: string, sought: string, from = 0n): bigint {
 
 function lastIndexOf(text: string, sought: string, from = BigInt(Math.max(0, lengthOf(text) - 1))): bigint {
   if (from < 0n) throw new EvaluationError(`index out of range: ${from}`);
-  if (sought === '') return from;
+  if (sought === '') return atMostLength(text, from);
   if (from >= BigInt(lengthOf(text))) return -1n;
   const found = text.lastIndexOf(sought, slice(text, 0n, from).length);
   return found < 0 ? -1n : BigInt(lengthOf(text.slice(0, found)));

@@ -228,6 +228,33 @@ describe('Kubernetes 1.37', () => {
     }
   });
 
+  it('exports the gates of the release, with their stages', async () => {
+    const gatesOf = async ({ send }: WholeServer): Promise<readonly string[] | null> =>
+      (await send('GET', '/metrics', undefined, { accept: 'text/plain' })).body.match(
+        /(?<=^kubernetes_feature_enabled)\{name="(ClusterTrustBundle|HPAGeneration|KMSv1|WinDSR|StorageVersionAPI)".*/gm,
+      );
+    const unchanged = [
+      '{name="KMSv1",stage="DEPRECATED"} 0',
+      '{name="StorageVersionAPI",stage="ALPHA"} 0',
+      '{name="WinDSR",stage=""} 1',
+    ];
+    assert.deepEqual(await gatesOf(older), ['{name="ClusterTrustBundle",stage="BETA"} 0', ...unchanged]);
+    assert.deepEqual(await gatesOf(newer), [
+      '{name="ClusterTrustBundle",stage=""} 1',
+      '{name="HPAGeneration",stage="BETA"} 1',
+      ...unchanged,
+    ]);
+  });
+
+  it('marks other fields as required in OpenAPI', async () => {
+    const requiredIn = async ({ send }: WholeServer): Promise<readonly unknown[]> => {
+      const { schemas } = (await send('GET', '/openapi/v3/apis/apps/v1')).body.components;
+      return ['Deployment', 'DeploymentCondition'].map((name) => schemas[`io.k8s.api.apps.v1.${name}`].required);
+    };
+    assert.deepEqual(await requiredIn(older), [undefined, ['type', 'status']]);
+    assert.deepEqual(await requiredIn(newer), [['spec'], undefined]);
+  });
+
   it('does not send reviews to webhooks', async () => {
     const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
     const rules = [{ operations: ['*'], apiGroups: ['authentication.k8s.io'], apiVersions: ['*'], resources: ['*'] }];

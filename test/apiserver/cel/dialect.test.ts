@@ -103,8 +103,12 @@ for (const [source, cost] of [
     assert.equal(budget.left, 0);
   });
 
+test("the estimate of matches(self.text, 'a') changes in 1.37", () => {
+  const estimateIn = (release: '1.36' | '1.37') => compile("matches(self.text, 'a')", newIn(release)).estimate(type);
+  assert.deepEqual([estimateIn('1.36'), estimateIn('1.37')], [3, 43]);
+});
+
 for (const [source, before, since] of [
-  ["matches(self.text, 'a')", 3, 43],
   ['type(self.text) == type(1)', Infinity, 5],
   ["url(self.text).getHost().contains('a')", Infinity, 83],
   ["{'a': self.text}.a.contains('a')", 33, Infinity],

@@ -63,7 +63,7 @@ export function validatePodSecurityContext(spec: PodSpec, field: string): Errors
     ...(shared
       ? [
           fieldInvalid(
-            `${field}.shareProcessNamespace`,
+            `${serves({ since: '1.37' }) ? field.replace(/\.securityContext$/, '') : field}.shareProcessNamespace`,
             true,
             'ShareProcessNamespace and HostPID cannot both be enabled',
           ),
