@@ -15,5 +15,5 @@ export const echoServices: BuiltInServices = {
 };
 
 /** Returns the built-in kinds that a server without flags has. */
-export const defaultKinds = (): readonly ResourceDefinition[] =>
-  builtInResources(echoServices).filter(({ availability = {} }) => isAvailable(BASELINE_FEATURES, availability));
+export const defaultKinds = (features = BASELINE_FEATURES): readonly ResourceDefinition[] =>
+  builtInResources(echoServices).filter(({ availability = {} }) => isAvailable(features, availability));

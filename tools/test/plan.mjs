@@ -5,6 +5,7 @@ import process from 'node:process';
 export const SLOW = [
   'apiserver/accounts/shortages',
   'apiserver/cases/cases',
+  'apiserver/cases/changed-cases',
   'apiserver/cases/extension-cases',
   'apiserver/controllers/storage-migration',
   'apiserver/http/unread',

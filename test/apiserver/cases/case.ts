@@ -1,4 +1,5 @@
 import type { Json, JsonObject } from '../../../apiserver/scheme/json.ts';
+import type { Release } from '../../../apiserver/scheme/releases.ts';
 
 export const PATCH_TYPES = {
   merge: 'application/merge-patch+json',
@@ -65,6 +66,8 @@ export interface CaseTable {
   /** The API group, as reports name it: `apps`, `core`. */
   readonly group: string;
   readonly kind: string;
+  /** The first release with recordings for the table, if that is not the oldest. */
+  readonly since?: Release;
   /** Admission plugins that the server must have besides the usual ones. */
   readonly plugins?: readonly string[];
   /** Its --service-cluster-ip-range, when it is not 10.96.0.0/16. */
@@ -89,8 +92,8 @@ export interface CaseTable {
   readonly until?: Changes;
   /** The real server goes through fields in no order, so that its causes have none. */
   readonly unordered?: true;
-  /** Outcomes have the warnings of the server. */
-  readonly warnings?: true;
+  /** The outcomes of creates have the warnings of the server; with `all`, so do those of updates. */
+  readonly warnings?: true | 'all';
   /** Objects that must exist before: path and object. */
   readonly needs?: readonly (readonly [path: string, object: JsonObject])[];
 }

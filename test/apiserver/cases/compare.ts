@@ -1,67 +1,71 @@
 /**
- * Sends the cases to two API servers and prints what differs, by group and kind.
+ * Sends the cases to Keelson, and prints its differences from a kube-apiserver that are not known, by table.
  *
- *   npm run compare -- --real http://127.0.0.1:8001 [--ours http://127.0.0.1:8002] [--record] [--show 5] [apps core/pod …]
+ *   npm run compare -- [--release 1.37] [--record] [--show 5] [apps core/pod …]
  *
- * Both addresses are those of `kubectl proxy`. Without --real, the recorded answers are compared with; without --ours,
- * a server is started in this process. --record writes the real server's answers beside the cases. --plugins and
- * --ranges say what the real server was started with (--enable-admission-plugins, --service-cluster-ip-range) when that
- * is not the usual: only the tables that want just that are run.
+ * It compares with the recordings of --release. --record first records them again, from the program in
+ * KEELSON_TEST_KUBE_APISERVER, which must be of that release.
  */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Send, startWholeServer, type WholeServer } from '../kit/server.ts';
+import { KUBE_APISERVER } from '../../conformance/kube-apiserver/kit.ts';
+import { releaseOfProgram } from '../../conformance/kube-apiserver/release.ts';
+import { withRealServer } from '../generated/real-server.ts';
+import { startWholeServer } from '../kit/server.ts';
 import type { CaseTable } from './case.ts';
-import type { Outcome } from './outcome.ts';
-import { through } from './proxy.ts';
-import { compareOutcomes, recordedOutcomes, SOURCES } from './recorded.ts';
+import { unexpectedOutcomes } from './expectations.ts';
+import { compareOutcomes, RECORDED_RELEASES, record, recordedOutcomes } from './recorded.ts';
 import { runCases } from './run.ts';
-import { serverKey, settingsFor } from './servers.ts';
-import { TABLES } from './tables.ts';
+import { flagsFor, serverKey, settingsFor } from './servers.ts';
+import { tablesOf } from './tables.ts';
 
 const { values: flags, positionals: wanted } = parseArgs({
   allowPositionals: true,
   options: {
-    real: { type: 'string' },
-    ours: { type: 'string' },
+    release: { type: 'string', default: RECORDED_RELEASES.at(-1) },
     record: { type: 'boolean', default: false },
     show: { type: 'string', default: '5' },
-    plugins: { type: 'string' },
-    ranges: { type: 'string' },
   },
 });
+const release =
+  RECORDED_RELEASES.find((one) => one === flags.release) ??
+  fail(`--release must be one of ${RECORDED_RELEASES.join(', ')}`);
+if (flags.record && (KUBE_APISERVER === undefined || releaseOfProgram(KUBE_APISERVER) !== release))
+  fail(`--record needs a kube-apiserver ${release} in KEELSON_TEST_KUBE_APISERVER`);
 
-/** One case a line, so that a change of one is a change of one line. */
-function record(name: string, outcomes: ReadonlyMap<string, Outcome>): void {
-  const lines = [...outcomes].map(([title, outcome]) => `  ${JSON.stringify(title)}: ${JSON.stringify(outcome)}`);
-  writeFileSync(join(SOURCES, `${name}.json`), `{\n${lines.join(',\n')}\n}\n`);
+const tables = tablesOf(release).filter(([name]) => wanted.length === 0 || wanted.some((one) => name.startsWith(one)));
+const count = { all: 0, identical: 0, unexpected: 0 };
+for (const [key, table] of new Map(tables.map(([, one]) => [serverKey(one), one]))) {
+  const chosen = tables.filter(([, one]) => serverKey(one) === key);
+  if (flags.record)
+    await withRealServer(async (send) => {
+      for (const [name, one] of chosen) record(name, release, await runCases(one, send));
+    }, flagsFor(table));
+  await compare(chosen, table);
+}
+console.log(
+  `${count.identical} of ${count.all} responses are those of ${release}; ${count.unexpected} differences are not known`,
+);
+process.exitCode = count.unexpected === 0 ? 0 : 1;
+
+async function compare(chosen: readonly (readonly [string, CaseTable])[], settings: CaseTable): Promise<void> {
+  const server = await startWholeServer(settingsFor(settings, release));
+  try {
+    for (const [name, table] of chosen) {
+      const expected = recordedOutcomes(name, release);
+      const found = await runCases(table, server.send);
+      const problems = unexpectedOutcomes(name, release, found);
+      count.identical += expected.size - compareOutcomes(expected, found).length;
+      count.all += expected.size;
+      count.unexpected += problems.length;
+      console.log(`${name}: ${expected.size - problems.length} of ${expected.size}`);
+      for (const problem of problems.slice(0, Number(flags.show))) console.log(`  ${problem.replaceAll('\n', '\n  ')}`);
+    }
+  } finally {
+    await server.close();
+  }
 }
 
-const servers = new Map<string, WholeServer>();
-async function oursFor(table: CaseTable): Promise<Send> {
-  if (flags.ours !== undefined) return through(flags.ours);
-  const server = servers.get(serverKey(table)) ?? (await startWholeServer(settingsFor(table)));
-  servers.set(serverKey(table), server);
-  return server.send;
+function fail(message: string): never {
+  console.error(message);
+  process.exit(2);
 }
-
-const realKey = serverKey({
-  ...(flags.plugins === undefined ? {} : { plugins: flags.plugins.split(',') }),
-  ...(flags.ranges === undefined ? {} : { ranges: flags.ranges }),
-});
-const groups = new Map<string, { agree: number; all: number }>();
-for (const [name, table] of Object.entries(TABLES)) {
-  if (wanted.length > 0 && !wanted.some((part) => name.startsWith(part))) continue;
-  if (flags.real !== undefined && serverKey(table) !== realKey) continue;
-  const expected = flags.real === undefined ? recordedOutcomes(name) : await runCases(table, through(flags.real));
-  if (flags.record && flags.real !== undefined) record(name, expected);
-  const found = await runCases(table, await oursFor(table));
-  const problems = compareOutcomes(expected, found);
-  const count = groups.get(table.group) ?? { agree: 0, all: 0 };
-  groups.set(table.group, { agree: count.agree + expected.size - problems.length, all: count.all + expected.size });
-  console.log(`${name}: ${expected.size - problems.length} of ${expected.size}`);
-  for (const problem of problems.slice(0, Number(flags.show))) console.log(`  ${problem.replaceAll('\n', '\n  ')}`);
-}
-for (const [group, { agree, all }] of groups) console.log(`${group}: ${((100 * agree) / all).toFixed(1)} % of ${all}`);
-await Promise.all([...servers.values()].map((server) => server.close()));

@@ -39,6 +39,8 @@ async function evaluated(
   const outcomes = new Map<string, Outcome>();
   const crd = definition(cases, expressions, part);
   const { name } = crd['metadata'] as { readonly name: string };
+  // The previous table's definition of this name may still be being deleted.
+  await poll(async () => (await send('GET', `${CRDS}/${name}`)).code === 404, { timeoutMs: 30_000, everyMs: 20 });
   const created = await send('POST', CRDS, crd);
   if (created.code !== 201) return new Map(expressions.map((expression) => [expression, refusalOf(created)]));
   const path = `/apis/${GROUP}/v1/${name.split('.')[0]}`;

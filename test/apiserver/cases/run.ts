@@ -38,17 +38,16 @@ async function allOutcomes(table: CaseTable, send: Send): Promise<ReadonlyMap<st
       const object = changed(changed(base, { 'metadata.name': `${name}-new` }), changes);
       const answer = await send('POST', `${path}?dryRun=All&fieldValidation=Strict`, object);
       const wanted = changed(changed(plain, { 'metadata.name': `${name}-new` }), changes);
-      const outcome = outcomeOf(answer, wanted);
-      const { warnings = [] } = answer;
-      const isWarned = table.warnings === true && warnings.length > 0;
-      outcomes.set(nameOf('create', changes), isWarned ? { ...outcome, warnings } : outcome);
+      const warnings = table.warnings === undefined ? {} : warningsOf(answer);
+      outcomes.set(nameOf('create', changes), { ...outcomeOf(answer, wanted), ...warnings });
     }
     const put = async (verb: string, rows: readonly Changes[], subresource: string): Promise<void> => {
       for (const changes of rows) {
         const current = (await send('GET', `${path}/${name}`)).body as JsonObject;
         const object = changed(current, changes);
         const answer = await send('PUT', `${path}/${name}${subresource}?dryRun=All`, object);
-        outcomes.set(nameOf(verb, changes), outcomeOf(answer, stable(object) as JsonObject));
+        const warnings = table.warnings === 'all' ? warningsOf(answer) : {};
+        outcomes.set(nameOf(verb, changes), { ...outcomeOf(answer, stable(object) as JsonObject), ...warnings });
       }
     };
     await put('update', update, '');
@@ -115,6 +114,8 @@ export const nameOf = (verb: string, changes: Changes): string =>
 
 const requestName = ({ method, path, at, type, body, accept }: RequestCase): string =>
   [method, at, path, type, accept, body === undefined ? undefined : JSON.stringify(body)].filter(Boolean).join(' ');
+
+const warningsOf = ({ warnings = [] }: Answer): Pick<Outcome, 'warnings'> => (warnings.length > 0 ? { warnings } : {});
 
 function outcomeOf(answer: Answer, wanted: JsonObject): Outcome {
   if (answer.code >= 400) return refusalOf(answer);

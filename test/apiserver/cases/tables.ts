@@ -1,3 +1,5 @@
+import { isAvailable } from '../../../apiserver/scheme/features.ts';
+import type { Release } from '../../../apiserver/scheme/releases.ts';
 import { optionalPluginCases } from './admission/optional.ts';
 import { placementCases, windowsPlacementCases } from './admission/placement.ts';
 import { podAdmissionCases, quotaAdmissionCases } from './admission/pod.ts';
@@ -6,6 +8,7 @@ import { mutatingPolicyCases, validatingPolicyCases } from './admission/policies
 import { mutatingAdmissionPolicyCases } from './admissionregistration/mutating-admission-policy.ts';
 import { mutatingAdmissionPolicyBindingCases } from './admissionregistration/mutating-admission-policy-binding.ts';
 import { mutatingWebhookConfigurationCases } from './admissionregistration/mutating-webhook-configuration.ts';
+import { mutatingReviewRuleCases, validatingReviewRuleCases } from './admissionregistration/review-rules.ts';
 import { validatingAdmissionPolicyCases } from './admissionregistration/validating-admission-policy.ts';
 import { validatingAdmissionPolicyBindingCases } from './admissionregistration/validating-admission-policy-binding.ts';
 import { validatingWebhookConfigurationCases } from './admissionregistration/validating-webhook-configuration.ts';
@@ -30,6 +33,8 @@ import type { CaseTable } from './case.ts';
 import { costCases, functionCases, mistakeCases, valueCases } from './cel/expressions.ts';
 import { ruleEffectCases, ruleLimitCases } from './cel/rule-effects.ts';
 import { certificateSigningRequestCases, issuedCertificateCases } from './certificates/certificate-signing-request.ts';
+import { clusterTrustBundleCases } from './certificates/cluster-trust-bundle.ts';
+import { podCertificateRequestCases } from './certificates/pod-certificate-request.ts';
 import { leaseCases } from './coordination/lease.ts';
 import { collectionCases, customCollectionCases } from './core/collections.ts';
 import { configMapCases } from './core/config-map.ts';
@@ -67,7 +72,9 @@ import { serviceCidrCases } from './networking/service-cidr.ts';
 import { runtimeClassCases } from './node/runtime-class.ts';
 import { evictionCases } from './policy/eviction.ts';
 import { podDisruptionBudgetCases } from './policy/pod-disruption-budget.ts';
+import { newAutoscalerCases, newPodCases, newStatefulSetCases } from './release-1-37.ts';
 import { deviceClassCases } from './resource/device-class.ts';
+import { deviceTaintRuleCases } from './resource/device-taint-rule.ts';
 import { resourceClaimCases } from './resource/resource-claim.ts';
 import { resourceClaimTemplateCases } from './resource/resource-claim-template.ts';
 import { resourceSliceCases } from './resource/resource-slice.ts';
@@ -78,10 +85,11 @@ import { csiStorageCapacityCases } from './storage/csi-storage-capacity.ts';
 import { storageClassCases } from './storage/storage-class.ts';
 import { volumeAttachmentCases } from './storage/volume-attachment.ts';
 import { volumeAttributesClassCases } from './storage/volume-attributes-class.ts';
+import { storageVersionMigrationCases } from './storagemigration/storage-version-migration.ts';
 
 /**
  * Every table of cases, a file for each kind. The answers of a real kube-apiserver stand beside it:
- * `apps/deployment.json`.
+ * `apps/deployment.json`. Those that changed in a later release are in its folder: `1.37/apps/deployment.json`.
  */
 export const TABLES: Readonly<Record<string, CaseTable>> = {
   'apiregistration/api-service': apiServiceCases,
@@ -179,4 +187,17 @@ export const TABLES: Readonly<Record<string, CaseTable>> = {
   'networking/ip-address': ipAddressCases,
   'networking/network-policy': networkPolicyCases,
   'networking/service-cidr': serviceCidrCases,
+  'admissionregistration/mutating-review-rules': mutatingReviewRuleCases,
+  'admissionregistration/validating-review-rules': validatingReviewRuleCases,
+  'certificates/cluster-trust-bundle': clusterTrustBundleCases,
+  'certificates/pod-certificate-request': podCertificateRequestCases,
+  'resource/device-taint-rule': deviceTaintRuleCases,
+  'storagemigration/storage-version-migration': storageVersionMigrationCases,
+  'apps/stateful-set-new': newStatefulSetCases,
+  'autoscaling/horizontal-pod-autoscaler-new': newAutoscalerCases,
+  'core/pod-new': newPodCases,
 };
+
+/** Returns the tables that have recordings of a release, with their names. */
+export const tablesOf = (release: Release): readonly (readonly [string, CaseTable])[] =>
+  Object.entries(TABLES).filter(([, { since = release }]) => isAvailable({ release, disabledGates: [] }, { since }));

@@ -16,12 +16,13 @@ import { featuresOf, isAvailable } from '../../../apiserver/scheme/features.ts';
 import { KUBE_APISERVER } from '../../conformance/kube-apiserver/kit.ts';
 import { releaseInVersion } from '../../conformance/kube-apiserver/release.ts';
 import { through } from '../cases/proxy.ts';
+import { RECORDED_RELEASES } from '../cases/recorded.ts';
 import { type Send, startWholeServer } from '../kit/server.ts';
+import { defaultKinds } from '../services.ts';
 import { type Case, generate, type Scene } from './generate.ts';
 import { play } from './play.ts';
 import { withRealServer } from './real-server.ts';
 import { type Difference, differenceOf, isDisagreement, type Result } from './result.ts';
-import { DEFINITIONS } from './subjects.ts';
 
 interface Recording {
   readonly scene: Scene;
@@ -63,10 +64,15 @@ const readLines = <T>(file: string): T[] =>
 async function record(real: Send): Promise<void> {
   const { gitVersion } = (await real('GET', '/version')).body;
   const features = featuresOf(releaseInVersion(gitVersion));
-  const isServed = (kind: string): boolean =>
-    DEFINITIONS.some((one) => one.kind === kind && isAvailable(features, one.availability ?? {}));
+  const isServed = (kind: string): boolean => defaultKinds(features).some((one) => one.kind === kind);
+  const recorded = RECORDED_RELEASES.findLast((since) => isAvailable(features, { since }));
   const recordings: Recording[] = [];
-  for (const scene of generate(Number(flags.seed), Number(flags.count), (kind) => isWanted(kind) && isServed(kind)))
+  for (const scene of generate(
+    Number(flags.seed),
+    Number(flags.count),
+    (kind) => isWanted(kind) && isServed(kind),
+    recorded,
+  ))
     recordings.push({ scene, results: await play(scene, real) });
   mkdirSync(folder, { recursive: true });
   writeFileSync(versionFile, gitVersion);

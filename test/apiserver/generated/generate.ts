@@ -1,6 +1,7 @@
 import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';
 import { type Json, type JsonObject, textAt } from '../../../apiserver/scheme/json.ts';
 import { Prng } from '../../../base/prng.ts';
+import type { RecordedRelease } from '../cases/recorded.ts';
 import {
   type Edit,
   edited,
@@ -67,8 +68,13 @@ const DELETE_OPTIONS: readonly JsonObject[] = [
 ];
 
 /** Returns scenes with about `count` cases in all, the same for the same seed. Kinds with more fields get more. */
-export function generate(seed: number, count: number, isWanted: (kind: string) => boolean): readonly Scene[] {
-  const all = subjects();
+export function generate(
+  seed: number,
+  count: number,
+  isWanted: (kind: string) => boolean,
+  release?: RecordedRelease,
+): readonly Scene[] {
+  const all = subjects(release);
   const samples = samplesOf(all);
   const wanted = all.filter(({ definition }) => isWanted(definition.kind));
   const weightOf = ({ fields }: Subject): number => fields.length ** 0.6;

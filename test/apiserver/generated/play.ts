@@ -1,13 +1,17 @@
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';
+import { featuresOf } from '../../../apiserver/scheme/features.ts';
 import { type Json, type JsonObject, textAt } from '../../../apiserver/scheme/json.ts';
+import { NEWEST_RELEASE } from '../../../apiserver/scheme/releases.ts';
 import { PATCH_TYPES } from '../cases/case.ts';
 import type { Answer, Send } from '../kit/server.ts';
+import { defaultKinds } from '../services.ts';
 import type { Case, Scene } from './generate.ts';
 import { jsonPatchOf, mergePatchOf } from './patches.ts';
 import { withEdits } from './paths.ts';
 import { type Result, resultOf } from './result.ts';
-import { DEFINITIONS } from './subjects.ts';
+
+const KINDS = defaultKinds(featuresOf(NEWEST_RELEASE));
 
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const RETRIES = 3;
@@ -18,7 +22,7 @@ const BY = 'fieldManager=generated';
  * cases; there are none when the server rejects the object.
  */
 export async function play(scene: Scene, send: Send): Promise<readonly Result[]> {
-  const definition = DEFINITIONS.find((one) => one.kind === scene.kind && apiVersionOf(one) === scene.apiVersion);
+  const definition = KINDS.find((one) => one.kind === scene.kind && apiVersionOf(one) === scene.apiVersion);
   if (definition === undefined) throw new TypeError(`${scene.kind} is not a built-in kind`);
   const collection = await collectionOf(definition, send);
   const created = await send('POST', `${collection}?${BY}`, scene.object);

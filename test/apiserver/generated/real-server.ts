@@ -11,15 +11,15 @@ const FLAGS = ['--service-cluster-ip-range=10.96.0.0/16', '--allow-privileged', 
 /** A handler that panics closes the connection. */
 const PANIC = { code: 500, body: 'the connection was closed' };
 
-/** Starts a real kube-apiserver with the settings of `startWholeServer`, and stops it after `use`. */
-export async function withRealServer(use: (send: Send) => Promise<void>): Promise<void> {
+/** Starts a real kube-apiserver with the settings of `startWholeServer` and `flags`, and stops it after `use`. */
+export async function withRealServer(use: (send: Send) => Promise<void>, flags: readonly string[] = []): Promise<void> {
   const cleanUp: (() => unknown)[] = [];
   try {
     const folder = await temporaryFolder();
     cleanUp.push(() => folder.remove());
     const store = await startRealEtcd(join(folder.path, 'store'));
     cleanUp.push(() => store.stop());
-    const kube = await startKubeApiserver(join(folder.path, 'kube'), store.clientUrls, FLAGS);
+    const kube = await startKubeApiserver(join(folder.path, 'kube'), store.clientUrls, [...FLAGS, ...flags]);
     const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
     cleanUp.push(
       () => kube.process.stop('SIGKILL'),

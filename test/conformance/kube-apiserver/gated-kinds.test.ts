@@ -4,6 +4,7 @@ import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { minorOf } from '../../../apiserver/scheme/releases.ts';
 import { Prng } from '../../../base/prng.ts';
 import {
   CA,
@@ -37,15 +38,17 @@ import { temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson } from '../../kit/etcd.ts';
 import { ADMIN_TOKEN } from '../../kit/kubernetes.ts';
 import { KUBE_APISERVER, type KubeApiserver, startKubeApiserver } from './kit.ts';
+import { releaseOfProgram } from './release.ts';
 
 /** The versions in which kube-apiserver 1.34 has the kinds. Its StorageVersionMigration has other fields and rules. */
 const VERSIONS = { clustertrustbundles: 'v1beta1', podcertificaterequests: 'v1alpha1', devicetaintrules: 'v1alpha3' };
-const FLAGS = [
+const GATES = [
   '--feature-gates=ClusterTrustBundle=true,ClusterTrustBundleProjection=true,PodCertificateRequest=true,DRADeviceTaints=true',
   '--runtime-config=certificates.k8s.io/v1beta1=true,certificates.k8s.io/v1alpha1=true,resource.k8s.io/v1alpha3=true',
-  ...['--authorization-mode=Node', '--enable-admission-plugins=NodeRestriction'],
 ];
+const FLAGS = ['--authorization-mode=Node', '--enable-admission-plugins=NodeRestriction'];
 const GENERATED = 200;
+const IS_OLDER = KUBE_APISERVER !== undefined && minorOf(releaseOfProgram(KUBE_APISERVER)) < 37;
 
 /** Returns a request for 1.34, where a PodCertificateRequest has a key and a signature in place of a PKCS#10 request. */
 function forOlderVersion(path: string, body: unknown): { readonly path: string; readonly body: unknown } {
@@ -76,7 +79,8 @@ function verdictOf({ code, body, warnings = [] }: Answer): unknown {
     status: body.kind === 'PodCertificateRequest' ? body.status : undefined,
     items: body.items?.map(({ metadata }: Answer['body']) => metadata.name),
     columns: body.columnDefinitions
-      ?.filter(({ priority }: Answer['body']) => priority === 0)
+      // Version 1.34 lacks this column.
+      ?.filter(({ name, priority }: Answer['body']) => priority === 0 && name !== 'UnverifiedUserAnnotations')
       .map(({ name }: Answer['body']) => name),
     warnings: warnings.filter((text) => !text.includes('is deprecated in')),
   };
@@ -168,7 +172,7 @@ function* generatedCalls(prng: Prng): Generator<Call> {
   }
 }
 
-describe('the kinds of 1.37, beside their earlier versions in a real kube-apiserver', {
+describe('the kinds of 1.37, beside them or their earlier versions in a real kube-apiserver', {
   skip: KUBE_APISERVER === undefined,
   timeout: 240_000,
 }, () => {
@@ -180,7 +184,7 @@ describe('the kinds of 1.37, beside their earlier versions in a real kube-apiser
   const sendToReal: Send = (method, path, body, headers) =>
     sendTo(`https://127.0.0.1:${kube.api.port}`, agent, {
       method,
-      ...forOlderVersion(path, body),
+      ...(IS_OLDER ? forOlderVersion(path, body) : { path, body }),
       headers: { authorization: `Bearer ${ADMIN_TOKEN}`, ...headers },
     });
   const callers = [callerOf((...sent) => keelson.send(...sent)), callerOf(sendToReal)];
@@ -188,7 +192,10 @@ describe('the kinds of 1.37, beside their earlier versions in a real kube-apiser
   before(async () => {
     folder = await temporaryFolder();
     store = await startKeelson(join(folder.path, 'store'), 1);
-    kube = await startKubeApiserver(join(folder.path, 'kube'), store.clientUrls, FLAGS);
+    kube = await startKubeApiserver(join(folder.path, 'kube'), store.clientUrls, [
+      ...FLAGS,
+      ...(IS_OLDER ? GATES : []),
+    ]);
     keelson = await startServer();
   });
   after(async () => {

@@ -8,7 +8,7 @@ import type { JsonObject, KubeObject } from '../../../apiserver/scheme/json.ts';
 import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { changed } from '../../apiserver/cases/case.ts';
-import { TABLES } from '../../apiserver/cases/tables.ts';
+import { tablesOf } from '../../apiserver/cases/tables.ts';
 import { startWholeServer, type WholeServer } from '../../apiserver/kit/server.ts';
 import { KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson } from '../../kit/etcd.ts';
@@ -65,10 +65,12 @@ describe('a store shared with a kube-apiserver', { skip: KUBE_APISERVER === unde
 
   /** Creates the valid objects among the recorded cases, which vary most fields of most kinds. */
   async function createCases(judge: WholeServer): Promise<void> {
-    const tables = Object.values(TABLES).filter(
-      ({ group, plugins, ranges, rules, until }) =>
-        !['apply', 'cel', 'policies', 'admission'].includes(group) && !(plugins ?? ranges ?? rules ?? until),
-    );
+    const tables = tablesOf(releaseOfProgram(KUBE_APISERVER))
+      .map(([, table]) => table)
+      .filter(
+        ({ group, plugins, ranges, rules, until }) =>
+          !['apply', 'cel', 'policies', 'admission'].includes(group) && !(plugins ?? ranges ?? rules ?? until),
+      );
     await forEachBounded(tables, 4, async ({ path, kind, base, needs = [], create: cases = [], existing }) => {
       for (const [at, object] of needs) await create(at, object);
       const { name = '' } = (base as KubeObject).metadata ?? {};

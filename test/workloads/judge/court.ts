@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { releaseOfProgram } from '../../conformance/kube-apiserver/release.ts';
+import { SCHEDULER } from '../../conformance/kube-components/kit.ts';
 import { Cluster, temporaryFolder } from '../../kit/cluster.ts';
 import { Api, type Item } from './api.ts';
 import { DEVICES, DISKS } from './nodes.ts';
@@ -12,7 +14,7 @@ export interface Court {
 }
 
 const FLAGS = [
-  ...['--members=1', '--nodes=0', '--emulated-version=1.34'],
+  ...['--members=1', '--nodes=0'],
   '--controllers=scheduler,persistentvolume-binder,persistentvolume-state',
   // No controller removes the taint of a new node, or creates service accounts.
   '--disable-admission-plugins=TaintNodesByCondition,ServiceAccount',
@@ -47,8 +49,9 @@ export async function withCourt<T>(work: (court: Court) => Promise<T>, gates: re
   const folder = await temporaryFolder();
   const cleanups: (() => unknown)[] = [folder.remove];
   const flags = gates.map((gate) => `--feature-gates=${gate}`);
+  const release = `--emulated-version=${releaseOfProgram(SCHEDULER)}`;
   try {
-    const cluster = await Cluster.start(join(folder.path, 'cluster'), [...FLAGS, ...flags]);
+    const cluster = await Cluster.start(join(folder.path, 'cluster'), [...FLAGS, release, ...flags]);
     cleanups.push(() => cluster.stop());
     const api = new Api(cluster.endpoints.kubeconfig);
     cleanups.push(() => api.close());

@@ -83,8 +83,9 @@ export class RealScheduler {
       this.#attempt = { pod, verdict: { totals: new Map(), points: new Map(), victims: new Map() } };
     if (this.#attempt === undefined) return;
     const { verdict } = this.#attempt;
-    if (message === 'Pod is a potential preemption victim on node')
-      verdict.victims.set(node, [...(verdict.victims.get(node) ?? []), pod]);
+    // From 1.37, a victim is a list of Pods.
+    if (/^Pods? (is a|are) potential preemption victims? on node$/.test(message))
+      verdict.victims.set(node, [...(verdict.victims.get(node) ?? []), pod || field('victim')]);
     if (pod !== this.#attempt.pod) return;
     if (message === 'Plugin scored node for pod')
       verdict.points.set(node, `${verdict.points.get(node) ?? ''} ${field('plugin')}=${field('score')}`);
@@ -103,6 +104,7 @@ export class RealScheduler {
 const FIELDS: Readonly<Record<string, RegExp>> = {
   message: /\] "([^"]*)"/,
   pod: / pod="([^"]*)"/,
+  victim: / pods=\["([^"]*)"\]/,
   node: / node="([^"]*)"/,
   plugin: / plugin="([^"]*)"/,
   score: / score=(\d+)/,
