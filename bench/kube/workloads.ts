@@ -3,6 +3,7 @@ import { AGGREGATED, populateCrds } from './crds.ts';
 import { heartbeat, populateNodes } from './nodes.ts';
 import { collectionPath, configMap, makeNamespace, nameOf, populate } from './objects.ts';
 import { makePodNamespace, pod, podStatus, podsPath, populatePods } from './pods.ts';
+import { makeQuotaNamespace } from './quota.ts';
 import { type PlannedRequest, runPagedLists, runRequests } from './requests.ts';
 import type { Side } from './servers.ts';
 import { runWatchLists } from './watch-lists.ts';
@@ -57,6 +58,17 @@ const writable = (side: Side): Promise<void> =>
 let created = 0;
 /** Counts the changes of all runs: each must change its object. */
 let round = 0;
+
+/** Creates Pods in a namespace with the load's name. */
+const podCreation = (name: string, make: typeof makePodNamespace, own: Partial<Scale> = {}): ApiWorkload => ({
+  name,
+  prepare: (side) => once(side, name, () => make(side.target, name)),
+  run({ target }, scale) {
+    const { connections, clients, seconds } = { ...scale, ...own };
+    const request = (): PlannedRequest => ({ method: 'POST', path: podsPath(name), body: pod(name, created++) });
+    return runRequests({ target, connections, clients, seconds, wantedStatus: 201, request });
+  },
+});
 
 export const API_WORKLOADS: readonly ApiWorkload[] = [
   {
@@ -182,19 +194,9 @@ export const API_WORKLOADS: readonly ApiWorkload[] = [
     prepare: populatedPods,
     run: ({ target }, { seconds }) => runWatchLists({ target, path: podsPath(PODS), seconds }),
   },
-  {
-    name: 'kube-pod-create',
-    prepare: (side) => once(side, 'created-pods', () => makePodNamespace(side.target, 'created-pods')),
-    run: ({ target }, { connections, clients, seconds }) =>
-      runRequests({
-        target,
-        connections,
-        clients,
-        seconds,
-        wantedStatus: 201,
-        request: () => ({ method: 'POST', path: podsPath('created-pods'), body: pod('created-pods', created++) }),
-      }),
-  },
+  podCreation('kube-pod-create', makePodNamespace),
+  podCreation('kube-pod-quota', makeQuotaNamespace),
+  podCreation('kube-pod-quota-1', makeQuotaNamespace, { connections: 1, clients: 1 }),
   {
     name: 'kube-pod-status',
     prepare: populatedPods,
