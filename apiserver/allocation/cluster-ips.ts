@@ -4,7 +4,9 @@ import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
+import { dependOn } from '../cache/dependency.ts';
 import { ApiError } from '../errors.ts';
+import type { ReserveOptions } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
 import { addressesToTry, usable } from './address-order.ts';
 
@@ -46,17 +48,17 @@ export class ClusterIps {
   /**
    * Allocates `wanted`, or any address for ''. A dry run allocates nothing. Errors: NoAddress, ApiError from the store.
    */
-  async take(family: IpFamily, wanted: string, owner: Owner, dryRun: boolean): Promise<string> {
-    const ranges = await this.#ranges(family);
-    if (wanted !== '') return this.#takeOne(ranges, wanted, owner, dryRun);
+  async take(family: IpFamily, wanted: string, owner: Owner, how: ReserveOptions): Promise<string> {
+    const ranges = await this.#ranges(family, how);
+    if (wanted !== '') return this.#takeOne(ranges, wanted, owner, how);
     if (ranges.length === 0) throw new NoAddress('range is full', true);
-    if (dryRun) return formatIp(family, (ranges[0] as IpRange).first);
+    if (how.dryRun) return formatIp(family, (ranges[0] as IpRange).first);
     const taken = this.#registry.cache(ipAddresses);
     await taken.ready();
     for (const range of ranges) {
       for (const value of addressesToTry(range, this.#random)) {
         const name = formatIp(family, value);
-        if (taken.get('', name) === undefined && (await this.#create(name, family, owner))) return name;
+        if (taken.get('', name) === undefined && (await this.#create(addressOf(name, family, owner), how))) return name;
       }
     }
     throw new NoAddress('range is full', true);
@@ -77,7 +79,8 @@ export class ClusterIps {
     }
   }
 
-  async #takeOne(ranges: readonly IpRange[], wanted: string, owner: Owner, dryRun: boolean): Promise<string> {
+  async #takeOne(ranges: readonly IpRange[], wanted: string, owner: Owner, how: ReserveOptions): Promise<string> {
+    const { dryRun } = how;
     const ip = parseIp(wanted);
     const range = ip && ranges.find((candidate) => contains(candidate, ip));
     if (ip === undefined || (range === undefined && (!dryRun || ranges[0] === undefined)))
@@ -89,15 +92,19 @@ export class ClusterIps {
       const why = `the provided IP (${name}) is not in the valid range. The range of valid IPs is ${formatCidr(within)}`;
       throw new NoAddress(why);
     }
-    if (!dryRun && !(await this.#create(name, ip.family, owner)))
+    if (!dryRun && !(await this.#create(addressOf(name, ip.family, owner), how)))
       throw new NoAddress('provided IP is already allocated');
     return wanted;
   }
 
-  /** Returns false if the address is already allocated. */
-  async #create(name: string, family: IpFamily, owner: Owner): Promise<boolean> {
+  /** Returns false if the address is already allocated. The repair can free it again before a slow request ends. */
+  async #create(address: IPAddress, { dependencies }: ReserveOptions): Promise<boolean> {
     try {
-      await this.#registry.create(ipAddresses, '', addressOf(name, family, owner));
+      const created = await this.#registry.create(ipAddresses, '', address);
+      const { name = '', resourceVersion } = created.metadata ?? {};
+      const place = { resource: ipAddresses, cache: this.#registry.cache(ipAddresses), namespace: '', name };
+      const factsOf = ({ metadata }: IPAddress): unknown => metadata.uid;
+      dependOn({ dependencies, factsOf }, place, [created], Number(resourceVersion));
       return true;
     } catch (error) {
       if (error instanceof ApiError && error.reason === 'AlreadyExists') return false;
@@ -106,13 +113,14 @@ export class ClusterIps {
   }
 
   /** Ranges of ServiceCIDRs that are ready; without a condition they are. */
-  async #ranges(family: IpFamily): Promise<readonly IpRange[]> {
+  async #ranges(family: IpFamily, reader: ReserveOptions): Promise<readonly IpRange[]> {
     const cache = this.#registry.cache(serviceCidrs);
     await cache.ready();
-    const all = cache.list();
+    const all = cache.list().map((cached) => cached.object());
+    dependOn(reader, { resource: serviceCidrs, cache, namespace: '', name: '' }, all);
     if (all.length === 0) return this.#initial.filter((range) => range.family === family);
     const ready = all
-      .map((cached) => cached.object() as ServiceCIDR)
+      .map((one) => one as ServiceCIDR)
       .filter(({ metadata, status }) => {
         const condition = status.conditions?.find(({ type }) => type === 'Ready');
         return metadata.deletionTimestamp === undefined && (condition?.status ?? 'True') === 'True';

@@ -4,8 +4,9 @@ import { alignClusterIps, completeStoredService, keepGivenValues } from '../api/
 import { isHeadless, needsClusterIp } from '../api/core/service-traits.ts';
 import { servedWith } from '../api/gates/serving.ts';
 import type { IpFamily } from '../api/meta/ip.ts';
+import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import { ApiError, fieldInvalid, internalError, invalid } from '../errors.ts';
-import type { Reservation, Strategy } from '../registry/definition.ts';
+import type { Reservation, ReserveOptions, Strategy } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
 import { checkEarly } from '../registry/validation.ts';
 import type { Features } from '../scheme/features.ts';
@@ -44,7 +45,8 @@ export function serviceClaims(
   const choose = servedWith(options.features, chooseFamilies);
   return {
     completeStored: (object) => completeStoredService(object as Service, options.families[0]),
-    reserve: async (object, before, { dryRun }) => {
+    reserve: async (object, before, how) => {
+      const { dryRun } = how;
       const next = object as Service;
       const old = before as Service | undefined;
       const owner = ownerOf(next);
@@ -53,9 +55,12 @@ export function serviceClaims(
       checkEarly({ group: '', kind: 'Service' }, next.metadata.name ?? '', () => choose(next, old, options.families));
       const addresses: string[] = [];
       let taken: readonly number[] = [];
-      const undo = async (): Promise<void> => (dryRun ? undefined : giveBack(owner, addresses, taken));
+      const undo = async (): Promise<void> => {
+        how.dependencies?.drop(ipAddresses);
+        if (!dryRun) await giveBack(owner, addresses, taken);
+      };
       try {
-        await takeAddresses(ips, { next, old, owner, dryRun, addresses });
+        await takeAddresses(ips, { next, old, owner, how, addresses });
         taken = await takePorts(
           ports,
           old === undefined ? portRequestsOfNew(next) : portRequestsOfChanged(next, old),
@@ -106,11 +111,11 @@ async function takeAddresses(
     readonly next: Service;
     readonly old: Service | undefined;
     readonly owner: Owner;
-    readonly dryRun: boolean;
+    readonly how: ReserveOptions;
     readonly addresses: string[];
   },
 ): Promise<void> {
-  const { next, old, owner, dryRun, addresses } = about;
+  const { next, old, owner, how, addresses } = about;
   const { spec } = next;
   if (!needsClusterIp(next) || isHeadless(next) || staysPreferred(next, old)) return;
   if (old !== undefined && needsClusterIp(old) && isHeadless(old)) return;
@@ -120,7 +125,7 @@ async function takeAddresses(
   for (const [i, family] of (spec.ipFamilies ?? []).entries()) {
     if (i < from) continue;
     try {
-      const ip = await ips.take(family as IpFamily, chosen[i] ?? '', owner, dryRun);
+      const ip = await ips.take(family as IpFamily, chosen[i] ?? '', owner, how);
       addresses.push(ip);
       chosen[i] = ip;
     } catch (error) {

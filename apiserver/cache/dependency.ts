@@ -35,7 +35,7 @@ export class Dependencies {
   readonly repeats: number;
   /** Set once a write of the request may have been stored. */
   hasWritten = false;
-  readonly #all: Dependency[] = [];
+  #all: Dependency[] = [];
 
   constructor(repeats = 0) {
     this.repeats = repeats;
@@ -52,6 +52,11 @@ export class Dependencies {
       if (known.cache === cache && known.name === name && known.namespace === namespace)
         if (known.isContainer === isContainer) return;
     this.#all.push(read);
+  }
+
+  /** Forgets the objects of a resource, which the request itself is about to delete. */
+  drop(resource: StoredResource): void {
+    this.#all = this.#all.filter((read) => read.resource !== resource);
   }
 }
 

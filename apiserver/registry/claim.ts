@@ -1,21 +1,22 @@
 import { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { Reservation, Strategy } from './definition.ts';
+import type { Reservation, ReserveOptions, Strategy } from './definition.ts';
+import type { WriteOptions } from './registry.ts';
 
 /** The resources that one write of an object takes from shared pools, until they are kept or released. */
 export class Claim {
   readonly #strategy: Strategy;
-  readonly #dryRun: boolean;
+  readonly #options: ReserveOptions;
   #taken: Reservation | undefined;
 
-  constructor(strategy: Strategy, options: { readonly dryRun?: boolean }) {
+  constructor(strategy: Strategy, { dryRun = false, context }: WriteOptions) {
     this.#strategy = strategy;
-    this.#dryRun = options.dryRun === true;
+    this.#options = { dryRun, dependencies: context?.dependencies };
   }
 
   /** Allocates the object's resources and writes them into `object`. Errors: ApiError. */
   async take(object: KubeObject, old: KubeObject | undefined): Promise<void> {
-    this.#taken = await this.#strategy.reserve?.(object, old, { dryRun: this.#dryRun });
+    this.#taken = await this.#strategy.reserve?.(object, old, this.#options);
   }
 
   /** Keeps the allocations if `write` succeeds, and releases them otherwise. */

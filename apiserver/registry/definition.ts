@@ -1,4 +1,4 @@
-import type { Dependency } from '../cache/dependency.ts';
+import type { Dependencies, Dependency } from '../cache/dependency.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Availability, Features } from '../scheme/features.ts';
@@ -10,6 +10,12 @@ import type { SummaryRules } from '../scheme/summary-rules.ts';
 import type { Wording } from '../scheme/value-rules.ts';
 import type { Column } from './column.ts';
 import type { Subresource } from './subresource.ts';
+
+export interface ReserveOptions {
+  readonly dryRun: boolean;
+  /** Receives what the allocations rely on. */
+  readonly dependencies?: Dependencies | undefined;
+}
 
 /** Resources that an object allocated from a shared pool. Neither function fails. */
 export interface Reservation {
@@ -58,11 +64,7 @@ export interface Strategy {
    * Allocates from shared pools (addresses and ports of Services) and fills in the object, before it is prepared and
    * validated. A dry run allocates nothing. Errors: ApiError. Source: generic registry BeginCreate, BeginUpdate.
    */
-  readonly reserve?: (
-    object: KubeObject,
-    old: KubeObject | undefined,
-    options: { readonly dryRun: boolean },
-  ) => Promise<Reservation>;
+  readonly reserve?: (object: KubeObject, old: KubeObject | undefined, options: ReserveOptions) => Promise<Reservation>;
   /** Called after the object is removed, to release its allocations. Does not fail. */
   readonly released?: (object: KubeObject) => Promise<void>;
   /** Applies defaults beyond those of the schema, in place. Runs on requests and on reads of stored objects. */

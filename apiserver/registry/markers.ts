@@ -19,6 +19,7 @@ const SHARED: ReadonlyMap<string, 'cluster' | 'namespace' | 'name'> = new Map([
   ['mutatingwebhookconfigurations', 'cluster'],
   ['priorityclasses', 'cluster'],
   ['runtimeclasses', 'cluster'],
+  ['servicecidrs', 'cluster'],
   ['storageclasses', 'cluster'],
   ['validatingadmissionpolicies', 'cluster'],
   ['validatingadmissionpolicybindings', 'cluster'],

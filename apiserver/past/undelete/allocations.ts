@@ -78,7 +78,7 @@ export class Allocations {
     const ip = parseIp(text);
     if (ip === undefined) return false;
     const inRange = await unless(
-      this.#pools.ips.take(ip.family, text, owner, true),
+      this.#pools.ips.take(ip.family, text, owner, { dryRun: true }),
       (error) => error instanceof NoAddress,
     );
     const taken = await unless(this.#pools.registry.get(ipAddresses, '', formatIp(ip.family, ip.value)), isNotFound);

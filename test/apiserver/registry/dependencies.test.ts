@@ -8,6 +8,7 @@ import { twoServers } from './two-servers.ts';
 
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
+const NETWORKING = '/apis/networking.k8s.io/v1';
 const PRIORITIES = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const named = (name: string, fields: JsonObject = {}): JsonObject => ({ metadata: { name }, ...fields });
 const podOf = (name: string, spec: JsonObject = {}): JsonObject =>
@@ -211,6 +212,29 @@ describe('a write is valid when it is stored', { timeout: 60_000 }, () => {
     await b.must('POST', `${path}/pods`, podOf('p'));
     await setGate('no');
     assert.equal((await b.send('DELETE', `${path}/pods/p`)).code, 422);
+  });
+
+  it('a Service gets no address that it has lost, and none of a deleted range', async () => {
+    const services = `${await namespace()}/services`;
+    const serviceOf = (name: string, clusterIP: string) => named(name, { spec: { clusterIP, ports: [{ port: 80 }] } });
+    beforeWriteOf('/slow', async () => {
+      await a.must('DELETE', `${NETWORKING}/ipaddresses/10.96.7.7`);
+      await a.must('POST', services, serviceOf('fast', '10.96.7.7'));
+    });
+    assert.match((await b.send('POST', services, serviceOf('slow', '10.96.7.7'))).body.message, /already allocated/);
+    link.lag();
+    await a.must('POST', `${NETWORKING}/servicecidrs`, named('more', { spec: { cidrs: ['10.7.0.0/24'] } }));
+    await b.must('POST', services, serviceOf('early', '10.7.0.1'));
+    link.lag();
+    await a.must('DELETE', `${NETWORKING}/servicecidrs/more`);
+    assert.match((await b.send('POST', services, serviceOf('late', '10.7.0.2'))).body.message, /does not match/);
+  });
+
+  it('a rejected Service, which releases its address, is not repeated', async (t) => {
+    const { received } = await webhookFor(t, 'services', false);
+    const service = named('s', { spec: { ports: [{ port: 80 }] } });
+    assert.equal((await b.send('POST', `${await namespace()}/services`, service)).code, 400);
+    assert.equal(received.length, 1);
   });
 
   it('of two concurrent default PriorityClasses, one is rejected', async (t) => {
