@@ -53,7 +53,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
   planted('watch-of-the-future-told-old-progress', {
     story: 'etcd #20221: a watch receives progress before the store has reached its start revision',
     file: 'watch/hub.js',
-    find: ' && watcher.startRevision <= this.#revision)',
+    find: ' && startRevision <= this.#revision)',
     replace: ')',
   }),
   planted('watch-travels-back-in-time', {
