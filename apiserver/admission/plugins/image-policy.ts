@@ -38,9 +38,9 @@ export function imagePolicyWebhook({
     if (policy === undefined) return { allowed: false, reason: 'no config specified' };
     const key = JSON.stringify(spec);
     const remembered = known.get(key);
-    if (remembered !== undefined && remembered.untilMs > clock.wallMs()) return remembered;
+    if (remembered !== undefined && remembered.untilMs > clock.nowMs()) return remembered;
     const verdict = await ask(policy, spec, clock);
-    const untilMs = clock.wallMs() + (verdict.allowed ? policy.allowMs : policy.denyMs);
+    const untilMs = clock.nowMs() + (verdict.allowed ? policy.allowMs : policy.denyMs);
     known.set(key, { ...verdict, untilMs });
     return verdict;
   };
