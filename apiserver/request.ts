@@ -1,5 +1,5 @@
 import type { CancelSignal } from '../base/cancel.ts';
-import type { Dependencies } from './cache/dependency.ts';
+import type { Dependencies } from './dependency.ts';
 import type { Json } from './scheme/json.ts';
 
 /** The user that sends a request. Source: Kubernetes authentication user.Info. */

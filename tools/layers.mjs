@@ -130,7 +130,7 @@ const PURE = ['base', 'proto', 'raft', 'storage/lease', 'storage/auth', 'storage
 
 /** The layers of the API server, from the ground up: a module imports only its own layer's number or lower. */
 const APISERVER_LAYERS = [
-  ['errors.ts', 'request.ts', 'version.ts', 'scheme'],
+  ['errors.ts', 'dependency.ts', 'request.ts', 'version.ts', 'scheme'],
   ['selectors', 'patch', 'printers', 'cel', 'webhooks'],
   ['apply'],
   ['registry/definition.ts', 'registry/subresource.ts', 'registry/column.ts', 'registry/catalog.ts'],

@@ -3,7 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { BuiltInKind, ClusterObjects } from '../api/cluster-objects.ts';
 import type { Namespace } from '../api/core/namespace.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
-import type { Reader } from '../cache/dependency.ts';
+import type { Reader } from '../dependency.ts';
 import { notFound } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';

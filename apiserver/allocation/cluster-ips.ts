@@ -4,7 +4,7 @@ import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
-import { dependOn } from '../cache/dependency.ts';
+import { dependOn } from '../cache/depend-on.ts';
 import { ApiError } from '../errors.ts';
 import type { ReserveOptions } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';

@@ -1,4 +1,4 @@
-import type { Reader } from '../cache/dependency.ts';
+import type { Reader } from '../dependency.ts';
 import type { EndpointSlice } from './discovery/endpoint-slice.ts';
 
 /**

@@ -1,12 +1,12 @@
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import type { ClusterObjects } from '../api/cluster-objects.ts';
-import type { Dependency } from '../cache/dependency.ts';
 import type { CachedObject, CacheEvent } from '../cache/types.ts';
 import { builtIn, type Controller, type ControllerServices } from '../controller-runner/controller.ts';
 import { isTrue } from '../crd/conditions.ts';
 import { webhookConverter } from '../crd/conversion/webhook-converter.ts';
 import { definitionsOf } from '../crd/definitions-of.ts';
 import { acceptedNames } from '../crd/names.ts';
+import type { Dependency } from '../dependency.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { writeJson } from '../scheme/exact-json.ts';

@@ -1,6 +1,6 @@
 import { attributesOf, authorize } from '../authz/authorize.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
-import type { Dependencies } from '../cache/dependency.ts';
+import type { Dependencies } from '../dependency.ts';
 import { noSuchPath } from '../errors.ts';
 import type { Exchange } from '../filters/exchange.ts';
 import { type Route, type Routes, resolveRequest } from '../filters/route.ts';

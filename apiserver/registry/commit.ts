@@ -1,5 +1,5 @@
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { Dependencies, type Dependency } from '../cache/dependency.ts';
+import { Dependencies, type Dependency } from '../dependency.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { type Additions, NO_ADDITIONS } from '../store/compares.ts';
 import type { ObjectStore, StoreCall, StoredValue, WriteResult } from '../store/object-store.ts';

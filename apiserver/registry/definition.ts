@@ -1,4 +1,4 @@
-import type { Dependencies, Dependency } from '../cache/dependency.ts';
+import type { Dependencies, Dependency } from '../dependency.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Availability, Features } from '../scheme/features.ts';

@@ -1,5 +1,5 @@
 import type { Compare } from '../../proto/gen/etcd.ts';
-import { Dependencies, type Dependency } from '../cache/dependency.ts';
+import { Dependencies, type Dependency } from '../dependency.ts';
 import { ApiError } from '../errors.ts';
 import { groupBy } from '../scheme/lists.ts';
 import { isAt, isNotAfter } from '../store/compares.ts';

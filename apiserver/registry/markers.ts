@@ -1,6 +1,8 @@
-import { type StoredResource, withoutStatus } from '../cache/dependency.ts';
+import type { ResourceQuota } from '../api/core/resource-quota.ts';
+import { withoutStatus } from '../cache/depend-on.ts';
+import type { StoredResource } from '../dependency.ts';
 import { sameJson } from '../patch/json-patch.ts';
-import { at, type Json, type KubeObject } from '../scheme/json.ts';
+import type { Json, KubeObject } from '../scheme/json.ts';
 
 /**
  * A marker is an empty key that is written together with each change of certain objects, except those of their status.
@@ -55,7 +57,7 @@ export function markerToSet(
   // No write depends on the absence of a namespace or CRD.
   if (old === undefined) return SHARED.get(plural) === 'name' ? undefined : marker;
   const factsOf = (object: KubeObject): Json => [
-    plural === 'resourcequotas' ? (at(object, 'status', 'hard') ?? null) : null,
+    plural === 'resourcequotas' ? ((object as ResourceQuota).status.hard ?? {}) : null,
     withoutStatus(object),
   ];
   return next !== undefined && sameJson(factsOf(old), factsOf(next)) ? undefined : marker;

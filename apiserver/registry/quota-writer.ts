@@ -6,7 +6,7 @@ import type { Compare, PutRequest } from '../../proto/gen/etcd.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { internalError, requestTimedOut } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { type Additions, isAt, isNotAfter, isResultOf } from '../store/compares.ts';
+import { type Additions, isAt, isNotAfter, isResultOf, NO_ADDITIONS } from '../store/compares.ts';
 import type { ObjectStore, StoreCall, WriteResult } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
 import type { Charge } from './charge.ts';
@@ -49,17 +49,17 @@ interface Version {
 
 /** The state that a quota will have after the transactions of a round so far. */
 interface Expected {
-  readonly object: KubeObject;
-  readonly condition: Compare;
-  readonly isStored: boolean;
+  object: KubeObject;
+  condition: Compare;
+  isStored: boolean;
 }
 
 /** One transaction of a round. */
 interface Step {
   readonly write: Waiting;
-  readonly additions: Additions;
-  /** The quotas as it leaves them, by key. */
-  readonly charged: ReadonlyMap<string, KubeObject>;
+  readonly compares: readonly Compare[];
+  /** The quotas as it leaves them. */
+  readonly charged: readonly { readonly object: KubeObject; readonly put: PutRequest }[];
 }
 
 /**
@@ -95,7 +95,7 @@ export class QuotaWriter {
   async write(namespace: string, write: ChargedWrite): Promise<WriteResult | undefined> {
     const { charge, send, signal } = write;
     const resource = this.#definition;
-    if (resource === undefined) return send({ compares: [], puts: [] });
+    if (resource === undefined) return send(NO_ADDITIONS);
     const cache = this.#caches.get(resource);
     await cache.ready();
     const sinceMs = this.#clock.nowMs();
@@ -211,47 +211,48 @@ export class QuotaWriter {
     }
     const round: Round = { steps: [], deferred: [] };
     for (const write of writes) {
-      const quotas = write.quotas.flatMap((name) => {
-        const state = expected.get(name);
-        return state !== undefined && write.charge.concerns(state.object) ? { name, ...state } : [];
-      });
+      const quotas = write.quotas
+        .flatMap((name) => expected.get(name) ?? [])
+        .filter(({ object }) => write.charge.concerns(object));
       if (write.signal?.aborted) write.reject(requestTimedOut());
       else if (this.#clock.nowMs() > write.sinceMs + REGISTRY_LIMITS.quotaWaitMs) write.reject(timedOut());
       else if (quotas.some(({ object }) => this.#awaits(write, object))) write.resolve(undefined);
       else {
-        let next: readonly (KubeObject | undefined)[];
+        const isCertain = write.isChecked && quotas.every(({ isStored }) => isStored);
         try {
-          next = quotas.map(({ object }) => write.charge.addTo(object));
+          round.steps.push(await this.#chain(resource, write, quotas));
         } catch (error) {
-          if (write.isChecked && quotas.every(({ isStored }) => isStored)) write.reject(error);
+          if (isCertain) write.reject(error);
           else round.deferred.push(write);
-          continue;
         }
-        const [compares, puts] = [[write.selection], [] as PutRequest[]];
-        const charged = new Map<string, KubeObject>();
-        for (const [i, { name, condition }] of quotas.entries()) {
-          const object = next[i];
-          if (object === undefined) continue;
-          const put = await this.store.putOf(condition.key, bytesForStore(resource, object), RESOURCE);
-          compares.push(condition);
-          puts.push(put);
-          charged.set(put.key, object);
-          expected.set(name, { object, condition: isResultOf(put), isStored: false });
-        }
-        round.steps.push({ write, additions: { compares, puts }, charged });
       }
     }
     return round;
   }
 
+  /** Adds a write's charge to the expected states of its quotas. Errors: ApiError, after which they are unchanged. */
+  async #chain(resource: ResourceDefinition, write: Waiting, quotas: readonly Expected[]): Promise<Step> {
+    const changes: { readonly quota: Expected; readonly object: KubeObject; readonly put: PutRequest }[] = [];
+    for (const quota of quotas) {
+      const object = write.charge.addTo(quota.object);
+      if (object === undefined) continue;
+      const put = await this.store.putOf(quota.condition.key, bytesForStore(resource, object), RESOURCE);
+      changes.push({ quota, object, put });
+    }
+    const compares = [write.selection, ...changes.map(({ quota }) => quota.condition)];
+    for (const { quota, object, put } of changes)
+      Object.assign(quota, { object, condition: isResultOf(put), isStored: false });
+    return { write, compares, charged: changes };
+  }
+
   /** Settles a step's write, or returns its result if a quota may have caused that. */
-  async #send({ write, additions, charged }: Step): Promise<WriteResult | undefined> {
+  async #send({ write, compares, charged }: Step): Promise<WriteResult | undefined> {
     try {
-      const result = await write.send(additions, true);
+      const result = await write.send({ compares, puts: charged.map(({ put }) => put) }, true);
       if (!write.isFinal(result)) return result;
       if (result.done)
-        for (const { key, value } of additions.puts)
-          this.#remember(key, { object: charged.get(key) ?? {}, revision: result.revision }, value.length);
+        for (const { object, put } of charged)
+          this.#remember(put.key, { object, revision: result.revision }, put.value.length);
       write.resolve(result);
     } catch (error) {
       write.reject(error);

@@ -1,6 +1,6 @@
 import type { ManagedKind } from '../apply/managed-kind.ts';
-import type { Dependencies } from '../cache/dependency.ts';
 import type { Detail, ResourceCache } from '../cache/types.ts';
+import type { Dependencies } from '../dependency.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { resourcePrefix } from '../store/keys.ts';

@@ -4,7 +4,7 @@ import type { MutatingAdmissionPolicyBinding } from '../../api/admissionregistra
 import type { ValidatingAdmissionPolicy } from '../../api/admissionregistration/validating-admission-policy.ts';
 import type { ValidatingAdmissionPolicyBinding } from '../../api/admissionregistration/validating-admission-policy-binding.ts';
 import { selects } from '../../api/meta/label-selector.ts';
-import { dependOnVersion } from '../../cache/dependency.ts';
+import { dependOnVersion } from '../../cache/depend-on.ts';
 import { wholeObjects } from '../../cache/whole-objects.ts';
 import { DYN } from '../../cel/types.ts';
 import { type Value, valueFrom } from '../../cel/values.ts';

@@ -1,13 +1,13 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ManagedKind } from '../../../apiserver/apply/managed-kind.ts';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
-import { Dependencies } from '../../../apiserver/cache/dependency.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
 import { controllerRegistries, type RegistryOf } from '../../../apiserver/controller-runner/controller-registry.ts';
 import { EventRecorder } from '../../../apiserver/controller-runner/events.ts';
 import { type LocalCalls, localCalls } from '../../../apiserver/controller-runner/object-calls.ts';
 import { localCaches, type SharedCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
 import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
+import { Dependencies } from '../../../apiserver/dependency.ts';
 import { alreadyExists, notFound } from '../../../apiserver/errors.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
