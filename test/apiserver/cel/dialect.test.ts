@@ -69,6 +69,7 @@ for (const source of [
   "timestamp(0).getHours('2:00') == 2 && timestamp(0).getHours('') == 0",
   "double('1_000') == 1000.0",
   "format.byte().validate('').hasValue()",
+  "'abc'.indexOf('', 10) == 3 && 'abc'.lastIndexOf('', 10) == 3",
 ])
   test(`${source} holds`, () => assert.equal(compile(source).run({ self }), true));
 
@@ -83,6 +84,7 @@ for (const [source, error] of [
   ["uint('-1')", "type conversion error from 'string' to 'uint'"],
   ["timestamp('2024-01-01T24:00:00Z')", 'invalid timestamp argument'],
   ['[].max().size()', "found no matching overload for 'size' applied to 'int.()'"],
+  ['lists.range(-1)', 'lists.range: size must be non-negative, got -1'],
   ['1 < self.period', "applied to '(int, duration)'"],
 ] as const)
   test(`${source} fails`, () =>

@@ -64,9 +64,15 @@ function forOlderVersion(path: string, body: unknown): { readonly path: string; 
   return { path: path.replace('/v1/', `/${version}/`), body: object };
 }
 
-/** Since 1.34, a projection has gained the field `User`, and the lengths of labels are stated in bytes. */
+/**
+ * Since 1.34, a projection has gained the field `User`, the lengths of labels are stated in bytes, and a duplicate
+ * condition is reported as a whole.
+ */
 const withoutLaterWording = (text: string): string =>
-  text.replace(',"User":null', '').replace('than 63 bytes', 'than 63 characters');
+  text
+    .replace(',"User":null', '')
+    .replace('than 63 bytes', 'than 63 characters')
+    .replace('].type: Duplicate', ']: Duplicate');
 
 /** Returns the parts of a response that both servers must agree on. */
 function verdictOf({ code, body, warnings = [] }: Answer): unknown {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { SWITCHABLE_CONTROLLERS } from '../../../config/apiserver/options.ts';
 import { type Answer, sendTo } from '../../apiserver/kit/server.ts';
-import { client, KEELSON, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
+import { Cluster, client, KEELSON, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
 import { Machine, WAIT } from '../../kit/masters.ts';
 import { output, type Running, run, start } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
@@ -61,7 +61,7 @@ async function grantLease(name: string, user: string): Promise<void> {
 function startManager(text: string, ...more: string[]): void {
   const lines = PAGE.replace(/\\\n|'/g, '').match(/(?<=^\$ kube-controller-manager ).*/gm) ?? [];
   const words = lines.find((line) => line.includes(text))?.split(/ +/) ?? assert.fail(text);
-  const flags = words.map((word) => word.replace('DIR', master.dataDir).replace('manager.conf', at));
+  const flags = words.map((word) => word.replace('DIR', master.dataDir).replace(/manager\.conf|keelson-data/, at));
   programs.push(
     start(CONTROLLER_MANAGER ?? '', [...flags, '--secure-port=0', `--flex-volume-plugin-dir=${at('flex')}`, ...more]),
   );
@@ -185,5 +185,25 @@ describe("a master with Kubernetes' programs alongside", { skip: SKIP }, () => {
     await master.server?.waitFor(/kube-controller-manager no longer holds its lease/, WAIT.timeoutMs);
     assert.equal((await get(`${LEASES}/kube-controller-manager`)).spec.holderIdentity, '');
     await until(`${NODES}/c`, ({ spec }) => spec.podCIDR === '10.244.2.0/24');
+  });
+
+  it('runs the whole manager with simulated nodes', async (t) => {
+    const cluster = await Cluster.start(at('keelson-data'), [
+      '--members=1',
+      '--nodes=1',
+      '--controllers=*,workloads,-deployment',
+    ]);
+    t.after(() => stopPrograms().then(() => cluster.stop()));
+    const args = ['kubeconfig', '--user=system:kube-controller-manager', `--data-dir=${cluster.dataDir}`];
+    await writeFile(at('manager.conf'), await output(run(process.execPath, [KEELSON, ...args])));
+    startManager('keelson-data');
+    const admin = new Kubectl(client('KUBECTL_NEW'), cluster.endpoints.kubeconfig, at('cache'));
+    await admin.ok(['create', 'deployment', 'web', '--image=x']);
+    const ready = () => admin.ok(['get', 'deployment', 'web', '-o', 'jsonpath={.status.readyReplicas}']);
+    await eventually('the real manager runs a Deployment', async () => (await ready()) === '1', {
+      ...WAIT,
+      everyMs: 500,
+      about: () => programs[0]?.errors().slice(-2_000) ?? '',
+    });
   });
 });
