@@ -9,6 +9,7 @@ import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Features } from '../scheme/features.ts';
 import type { PluginConfigurations, StaticManifests } from './configuration/settings.ts';
+import type { callWebhook } from './extensions/webhook-client.ts';
 import type { AdmissionTimers, PodSecurityCounters } from './timers.ts';
 
 /** Returns an object that must exist. Errors: ApiError 404. */
@@ -67,6 +68,8 @@ export interface AdmissionServices {
   readonly hasQuotaController?: boolean;
   readonly clock: Clock;
   readonly random: Random;
+  /** Replaces the network between the server and its admission webhooks, for the simulator. */
+  readonly callWebhook?: typeof callWebhook | undefined;
   readonly timers?: AdmissionTimers;
   readonly podSecurityCounters?: PodSecurityCounters;
 }

@@ -5,7 +5,7 @@ import type { Clock, Logger } from '../../io/interfaces.ts';
 import type { KeyPair } from '../../pki/certificate.ts';
 import type { MemoryUse } from '../accounts/shortages.ts';
 import type { PluginFlags } from '../admission/build.ts';
-import type { AdmissionSettings } from '../admission/services.ts';
+import type { AdmissionServices, AdmissionSettings } from '../admission/services.ts';
 import type { ProxyIdentity } from '../aggregation/remote-client.ts';
 import type { ServiceNetwork } from '../allocation/service-network.ts';
 import type { RuntimeConfig } from '../api/runtime-config.ts';
@@ -114,6 +114,7 @@ export interface ServerSettings {
   /** Consulted in order. Members of system:masters are allowed before any of them. */
   readonly authorizationModes: readonly (AuthorizationMode | AuthorizationWebhook)[];
   readonly admission: PluginFlags & { readonly settings?: AdmissionSettings };
+  readonly callWebhook?: AdmissionServices['callWebhook'];
   /** Defaults to kube-apiserver's service network. */
   readonly serviceNetwork?: ServiceNetwork;
   /** The endpoint of this server in the Service `kubernetes`. Default: it has none. */

@@ -313,7 +313,7 @@ function withEventTtl(
 }
 
 function admissionPlugins(
-  { admission: flags, controllers, clock, random }: ServerSettings,
+  { admission: flags, controllers, clock, random, callWebhook }: ServerSettings,
   { catalog, registry }: Storage,
   services: Pick<AdmissionServices, 'features' | 'authorizer' | 'timers' | 'podSecurityCounters' | 'objects'>,
 ): readonly AdmissionPlugin[] {
@@ -326,5 +326,6 @@ function admissionPlugins(
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,
     clock,
     random,
+    callWebhook,
   });
 }

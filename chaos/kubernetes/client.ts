@@ -44,7 +44,7 @@ export interface Place {
 
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** The timeout of the whole call. It can only shorten the default limit. */
+  /** The timeout of the whole call. Default: `KUBE_LIMITS.callTimeoutMs`. */
   readonly timeoutMs?: number;
 }
 
@@ -93,6 +93,17 @@ export class KubeClient {
   patch(place: Place, patch: Fields, options?: CallOptions): Promise<Outcome<KubeObject>> {
     const contentType = 'application/merge-patch+json';
     return this.#write('PATCH', pathOf(place), { body: JSON.stringify(patch), contentType }, options);
+  }
+
+  /** A server-side apply that takes its fields from other managers. */
+  apply(
+    place: Place,
+    object: Fields,
+    options: CallOptions & { readonly manager: string },
+  ): Promise<Outcome<KubeObject>> {
+    const path = pathOf(place, { fieldManager: options.manager, force: 'true' });
+    const contentType = 'application/apply-patch+yaml';
+    return this.#write('PATCH', path, { body: JSON.stringify(object), contentType }, options);
   }
 
   /** With `resourceVersion`, deletes the object only if it still has that version. */

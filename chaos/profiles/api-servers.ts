@@ -1,4 +1,5 @@
 import { ApiServers } from '../sim/api-servers/guest.ts';
+import { usualClients } from '../sim/api-servers/setups.ts';
 import type { Profile } from './profile.ts';
 
 /** Whole API servers, controllers included, on members that crash and are cut off. */
@@ -25,5 +26,5 @@ export const apiServers: Profile = {
     },
     watchLimits: {},
   },
-  guest: (world, prng) => new ApiServers(world, prng),
+  guest: (world, prng) => new ApiServers(world, prng, usualClients),
 };

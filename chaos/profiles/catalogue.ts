@@ -24,6 +24,7 @@ import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
 import { takeover } from './takeover.ts';
+import { staleContainers, staleQuotas, staleSchemas, staleStatus } from './valid-writes.ts';
 import { workloads } from './workloads.ts';
 
 /** All profiles by name; `mixed` is entirely random. */
@@ -57,6 +58,10 @@ export const PROFILES = {
   'slow-disks': slowDisks,
   'slow-watchers': slowWatchers,
   snapshots,
+  'stale-containers': staleContainers,
+  'stale-quotas': staleQuotas,
+  'stale-schemas': staleSchemas,
+  'stale-status': staleStatus,
   takeover,
   workloads,
 } as const satisfies Record<ProfileName, Profile>;

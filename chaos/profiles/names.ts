@@ -31,6 +31,10 @@ export const PROFILE_NAMES = [
   'sequences',
   'repairs',
   'firewalls',
+  'stale-containers',
+  'stale-schemas',
+  'stale-quotas',
+  'stale-status',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -141,13 +141,13 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   const leftSeconds = Math.ceil(msLeft(request, services) / 1000);
   const timeoutMs = 1000 * Math.min(timeoutSeconds ?? EXTENSION_LIMITS.timeoutSeconds, 30, leftSeconds);
   if (timeoutMs <= 0) throw requestTimedOut();
-  const { objects, settings } = services;
+  const { objects, settings, callWebhook: send = callWebhook } = services;
   const credentials = mutating ? settings.plugins?.mutatingCredentials : settings.plugins?.validatingCredentials;
   const { timers = NO_TIMERS } = services;
   const startedMs = timers.nowMs();
   let isRejected = false;
   try {
-    const call = callWebhook(clientConfig, review, { timeoutMs, objects, credentials, signal: request.context.signal });
+    const call = send(clientConfig, review, { timeoutMs, objects, credentials, signal: request.context.signal });
     services.clock.holdFor?.(call);
     const answer = await call.catch((error: unknown) => {
       throw error instanceof WebhookFailure ? new WebhookFailure(`failed to call webhook: ${error.message}`) : error;

@@ -1,25 +1,28 @@
 import { Prng } from '../../../base/prng.ts';
 import type { Violations } from '../../checkers/operation.ts';
-import { InformersWorkload } from '../../kubernetes/informers.ts';
-import { LeaderElectionWorkload } from '../../kubernetes/leader-election.ts';
-import { NamespacesWorkload } from '../../kubernetes/namespaces.ts';
-import { ObjectsWorkload } from '../../kubernetes/objects.ts';
 import type { ClientTime } from '../../kubernetes/time.ts';
 import type { ClusterUnderTest, ClusterWorkload } from '../../kubernetes/workload.ts';
 import type { SimClock } from '../clock.ts';
 import type { Guest } from '../guest.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
-import { AppsWorkload } from './apps.ts';
-import { LeaderWrites } from './leader-writes.ts';
-import { type SimApiServer, startApiServer } from './server.ts';
+import { type ServerVariant, type SimApiServer, startApiServer } from './server.ts';
 import { SimTransport, type Station } from './transport.ts';
 
 /** The interval between checks of which processes are running. */
 const PROBE_MS = 20;
 
+/** The clients of a run, and how its API servers differ from the usual ones. */
+interface Setup extends ServerVariant {
+  readonly workloads: readonly ClusterWorkload[];
+  /** Returns the violations that are no workload's. */
+  readonly check?: () => Violations;
+}
+
+export type SetUp = (world: World, cluster: ClusterUnderTest, seed: number) => Setup;
+
 /**
- * An API server with its controllers on each of the first members, and the clients of the real clusters' runs on them.
+ * An API server with its controllers on each of the first members, and their clients.
  * Each server shares the process of its member, as in `keelson server`, and so crashes, pauses and is partitioned
  * together with it.
  */
@@ -29,16 +32,12 @@ export class ApiServers implements Guest {
   readonly #servers = new Map<string, SimApiServer>();
   readonly #homes: readonly SimMember[];
   readonly #cluster: ClusterUnderTest;
-  readonly #workloads: readonly ClusterWorkload[];
+  readonly #setup: Setup;
   readonly #over = new AbortController();
   readonly #running: Promise<unknown>;
-  readonly #runsWorkloads: boolean;
-  readonly #leaderWrites = new LeaderWrites();
   #isClosed = false;
 
-  /** With `runsWorkloads`, the servers run the workload controllers, and the only client is theirs. */
-  constructor(world: World, prng: Prng, { runsWorkloads = false } = {}) {
-    this.#runsWorkloads = runsWorkloads;
+  constructor(world: World, prng: Prng, setUp: SetUp) {
     this.#world = world;
     this.#prng = prng;
     this.#homes = world.members.slice(0, 3);
@@ -51,17 +50,11 @@ export class ApiServers implements Guest {
       time: timeOf(clock),
       connect: () => new SimTransport(clock, new Prng(random.uint32()), (address) => this.#stationAt(address)),
     };
-    const seed = prng.uint32() % 1_000_000;
-    this.#workloads = runsWorkloads
-      ? [new AppsWorkload(seed, world.log)]
-      : [
-          new ObjectsWorkload({ seed, clients: 2, thinkMs: 200 }),
-          new InformersWorkload({ seed, writers: 2, thinkMs: 200, byName: seed % 3 === 0 }),
-          new NamespacesWorkload({ seed, clients: 1, thinkMs: 100 }),
-          new LeaderElectionWorkload({ candidates: 3, thinkMs: 300 }),
-        ];
+    this.#setup = setUp(world, this.#cluster, prng.uint32() % 1_000_000);
     this.#keepServers();
-    this.#running = Promise.all(this.#workloads.map((workload) => workload.run(this.#cluster, this.#over.signal)));
+    this.#running = Promise.all(
+      this.#setup.workloads.map((workload) => workload.run(this.#cluster, this.#over.signal)),
+    );
     this.#running.catch((error: unknown) => {
       world.violations.push(`a workload broke: ${error instanceof Error ? error.stack : String(error)}`);
     });
@@ -71,7 +64,7 @@ export class ApiServers implements Guest {
     this.#over.abort();
     await this.#running;
     const violations: string[] = [];
-    for (const workload of this.#workloads) {
+    for (const workload of this.#setup.workloads) {
       const found = await workload.check(this.#cluster);
       violations.push(...found.map((text) => `${workload.name}: ${text}`));
       const { operations, acknowledged, unknown } = workload.count();
@@ -79,7 +72,7 @@ export class ApiServers implements Guest {
     }
     this.#isClosed = true;
     await Promise.all([...this.#servers.values()].filter(({ run }) => !run.isOver).map(stop));
-    return [...this.#leaderWrites.check(this.#world.log), ...violations];
+    return [...(this.#setup.check?.() ?? []), ...violations];
   }
 
   /** Starts an API server whenever the process of its member has begun. */
@@ -90,8 +83,7 @@ export class ApiServers implements Guest {
       if (run === undefined || this.#servers.get(member.name)?.run === run) continue;
       const prng = new Prng(this.#prng.uint32());
       const server = startApiServer(member, run, prng, {
-        runsWorkloads: this.#runsWorkloads,
-        leaderWrites: this.#leaderWrites,
+        variant: this.#setup,
         isFaulty: () => !this.#world.isOver,
         onLog: (name, message, fields) => this.#world.note(() => `${name}: API server: ${message} ${errorIn(fields)}`),
       });

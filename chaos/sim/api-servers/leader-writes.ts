@@ -6,7 +6,7 @@ import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Violations } from '../../checkers/operation.ts';
 import type { RevisionLog } from '../../checkers/revision-log.ts';
-import { replaceTxn } from './unsure-store.ts';
+import { replaceMethods } from './unsure-store.ts';
 
 /** The longest time until a standby wrongly concludes that the leader has exited. */
 const FALSE_EXIT_MS = 30_000;
@@ -17,7 +17,7 @@ export class LeaderWrites {
 
   /** Returns a client that notes the Pods that `server` writes. */
   observe(kv: KvClient, server: string): KvClient {
-    return replaceTxn(kv, async (request, options) => {
+    const txn: KvClient['txn'] = async (request, options) => {
       const response = await kv.txn(request, options);
       const operation = request.success[0]?.request;
       if (!response.succeeded || operation?.case !== 'requestPut') return response;
@@ -25,7 +25,8 @@ export class LeaderWrites {
       if (key.startsWith('/registry/pods/') && !utf8Text(value).includes('"deletionTimestamp"'))
         this.#writes.set(response.header?.revision ?? 0, { server, key });
       return response;
-    });
+    };
+    return replaceMethods(kv, { txn });
   }
 
   /** Returns the first write of a server that did not hold the leader's key at that revision. */

@@ -5,12 +5,10 @@ import { buildServerCore, type ServerCore } from '../../../apiserver/composition
 import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
-import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
-import { workloads } from '../../../workloads/workloads.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import type { ActiveRun, SimMember } from '../sim-member.ts';
-import { NODES } from './apps.ts';
-import { createFalsePresence, type LeaderWrites } from './leader-writes.ts';
-import { unsureStore } from './unsure-store.ts';
+import { createFalsePresence } from './leader-writes.ts';
 
 /** An API server in the process of a member: it starts, pauses and crashes with that process. */
 export interface SimApiServer {
@@ -30,12 +28,26 @@ const COMPACTION_MS = 15_000;
 /** Most objects that can be evicted are, and caches are dropped within a run. */
 const EVICTION = { maxValuesBytes: 4096, minEvictedBytes: 0, idleCacheMs: 2_000 };
 
+/** The process of an API server, as faults see it. */
+export interface Host {
+  readonly name: string;
+  readonly prng: Prng;
+  readonly clock: Clock;
+  readonly isFaulty: () => boolean;
+}
+
+/** How the API servers of a run differ from the usual ones. */
+export interface ServerVariant {
+  /** `kv` is the client of the server's own member. */
+  readonly settingsOf?: (kv: KvClient, host: Host) => Partial<ServerSettings>;
+  /** Whether standbys wrongly conclude that the controllers' leader has exited. */
+  readonly hasFalseExits?: boolean;
+}
+
 export interface SimApiServerOptions {
   readonly onLog: LogListener;
-  /** Whether it runs the workload controllers, on a store whose writes time out while `isFaulty`. */
-  readonly runsWorkloads: boolean;
+  readonly variant: ServerVariant;
   readonly isFaulty: () => boolean;
-  readonly leaderWrites: LeaderWrites;
 }
 
 /** Starts one on the current run of a member. */
@@ -43,24 +55,24 @@ export function startApiServer(
   member: SimMember,
   run: ActiveRun,
   prng: Prng,
-  { onLog, runsWorkloads, isFaulty, leaderWrites }: SimApiServerOptions,
+  { onLog, variant, isFaulty }: SimApiServerOptions,
 ): SimApiServer {
   const log = (fields: object, message: string): void => onLog(member.name, message, fields);
-  const faults = { prng, clock: run.clock, isFaulty };
+  const host = { name: member.name, prng, clock: run.clock, isFaulty };
   const core = buildServerCore({
     ...SETTINGS,
-    ...(runsWorkloads && { controllers: ALL, extension: workloads({ controllers: ALL, simulatedNodes: NODES }) }),
     eviction: EVICTION,
     clock: run.clock,
     random: prng,
     identity: member.name,
-    kv: runsWorkloads ? unsureStore(leaderWrites.observe(run.client, member.name), faults) : run.client,
+    kv: run.client,
     serviceAccounts: serviceAccounts(),
     logger: { info: () => undefined, warn: log, error: log },
+    ...variant.settingsOf?.(run.client, host),
   });
   // The server retries until the store is available. Requests before that get a corresponding error.
   core
-    .start(6443, runsWorkloads ? createFalsePresence(member.name, faults) : undefined)
+    .start(6443, variant.hasFalseExits ? createFalsePresence(member.name, host) : undefined)
     .catch((error: unknown) => onLog(member.name, 'cannot become ready', { err: error }));
   return { run, core };
 }
@@ -79,8 +91,6 @@ export const SETTINGS = {
   maxWrites: 200,
   controllers: API_CONTROLLERS,
 } as const satisfies Partial<ServerSettings>;
-
-const ALL = [...API_CONTROLLERS, ...WORKLOAD_CONTROLLERS];
 
 let known: ServerSettings['serviceAccounts'] | undefined;
 

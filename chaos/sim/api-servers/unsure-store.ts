@@ -22,14 +22,14 @@ export function unsureStore(
     if (fate === 'applied later') clock.after(prng.unit() * LATE_MS, () => void kv.txn(request).catch(() => undefined));
     throw new StoreError('TIMEOUT');
   };
-  return replaceTxn(kv, txn);
+  return replaceMethods(kv, { txn });
 }
 
-/** Returns `kv` with another `txn`. */
-export function replaceTxn(kv: KvClient, txn: KvClient['txn']): KvClient {
-  return new Proxy(kv, {
+/** Returns `original` with some other methods. */
+export function replaceMethods<T extends object>(original: T, methods: Partial<T>): T {
+  return new Proxy(original, {
     get: (target, name) => {
-      const member: unknown = name === 'txn' ? txn : Reflect.get(target, name, target);
+      const member: unknown = Reflect.get(Object.hasOwn(methods, name) ? methods : target, name);
       return typeof member === 'function' ? member.bind(target) : member;
     },
   });
