@@ -1,4 +1,4 @@
-import { ObjectLog, presentAfter } from '../../../checkers/object-log.ts';
+import { CRDS, ObjectLog, presentAfter } from '../../../checkers/object-log.ts';
 import type { Violations } from '../../../checkers/operation.ts';
 import { checkQuotaStatus, checkWithinQuotas, QUOTAS, SERVICES, totalOf } from '../../../checkers/quotas.ts';
 import type { Fields } from '../../../kubernetes/object.ts';
@@ -13,6 +13,7 @@ const CHANGING = [
   ['limited', 'extra'],
   ['open', 'extra'],
 ] as const;
+const CRD = crdManifest('widgets');
 const SECRETS = 'count/secrets';
 const LIMITED = [SECRETS, 'requests.cpu', 'services.loadbalancers', `count/widgets.${GROUP}`];
 const STORED = { secrets: 'secrets', pods: 'pods', services: SERVICES, widgets: `${GROUP}/widgets` } as const;
@@ -21,7 +22,7 @@ const PLURALS = ['secrets', 'pods', 'services', 'widgets'] as const;
 /** Clients compete for the last units of quotas, while these are created, changed and deleted. */
 export function quotas({ clients, log }: Stage): Scenario {
   const { prng } = clients;
-  const objects = new ObjectLog(log, [QUOTAS, ...Object.values(STORED)]);
+  const objects = new ObjectLog(log, [CRDS, QUOTAS, ...Object.values(STORED)]);
   const drawLimits = (names: readonly string[]): Fields =>
     Object.fromEntries(names.map((name) => [name, String(prng.between(1, 4))]));
 
@@ -49,7 +50,15 @@ export function quotas({ clients, log }: Stage): Scenario {
     const [namespace, name] = prng.pick([...CHANGING, [NAMESPACES[0], 'main']]);
     const quota = quotaManifest(namespace, name, drawLimits(LIMITED.filter(() => prng.chance(0.7))));
     if (objects.find(QUOTAS, namespace, name) === undefined) return clients.create(quota);
-    return name !== 'main' && prng.chance(0.6) ? clients.delete(quota) : clients.patch(quota, quota.content);
+    if (name !== 'main' && prng.chance(0.5)) return clients.delete(quota);
+    // An update also removes the limits that it omits.
+    return prng.chance(0.5) ? clients.update(quota) : clients.patch(quota, quota.content);
+  }
+
+  /** Sometimes replaces the CRD of a counted resource. */
+  async function changeCrd(): Promise<void> {
+    if (objects.find(CRDS, '', CRD.name) === undefined) await clients.create(CRD);
+    else if (prng.chance(0.15)) await clients.delete(CRD);
   }
 
   /** Leaves space for exactly one more Secret, and creates it. */
@@ -70,13 +79,14 @@ export function quotas({ clients, log }: Stage): Scenario {
     manifests: [
       ...webhookManifests(PLURALS),
       ...NAMESPACES.map(namespaceManifest),
-      crdManifest('widgets'),
+      CRD,
       quotaManifest(NAMESPACES[0], 'main', drawLimits(LIMITED)),
     ],
     run: (until) =>
       Promise.all([
         clients.repeat(write, { clients: 14, thinkMs: 600, until }),
-        clients.repeat(changeQuota, { clients: 1, thinkMs: 4_000, until }),
+        clients.repeat(changeQuota, { clients: 1, thinkMs: 2_500, until }),
+        clients.repeat(changeCrd, { clients: 1, thinkMs: 1_500, until }),
       ]),
     async check() {
       const atRest = [...(await clients.settle(() => checkQuotaStatus(objects.changes)))];
