@@ -34,9 +34,12 @@ export function chargeOf(use: Use, { isForced, hasController }: Terms): Charge {
     Object.keys(status.hard ?? {}).filter(rules.isBound);
   const isUnknown = (quota: ResourceQuota): boolean =>
     boundsOf(quota).some((bound) => quota.status.used?.[bound] === undefined);
+  // A removed limit is charged while the status has it. Its usage would otherwise be too low if the limit returns.
+  const concerns = (stored: KubeObject, one: unknown): boolean =>
+    countsIn(inForce(stored), rules, one) || (hasController && countsIn(stored as ResourceQuota, rules, one));
   let usage: Amounts | undefined;
   return {
-    concerns: (quota) => countsIn(inForce(quota), rules, object),
+    concerns: (quota) => concerns(quota, object),
     awaits: (quota) => hasController && isUnknown(inForce(quota)),
     addTo(stored) {
       const quota = inForce(stored);
@@ -46,23 +49,23 @@ export function chargeOf(use: Use, { isForced, hasController }: Terms): Charge {
       if (problem !== undefined) throw refuse(`failed quota: ${name}: ${problem}`);
       if (isUnknown(quota)) throw refuse(`status unknown for quota: ${name}, resources: ${bounds.join(',')}`);
       usage ??= rules.usage(object, nowMs);
-      const before = old !== undefined && countsIn(quota, rules, old) ? rules.usage(old, nowMs) : undefined;
+      const { status } = stored as ResourceQuota;
+      const before = old !== undefined && concerns(stored, old) ? rules.usage(old, nowMs) : undefined;
       const { hard = {}, used = {} } = quota.status;
       const totals: Record<string, string> = {};
       const requested: Record<string, string> = {};
       for (const [resource, amount] of usage) {
         // The controller finds a decrease when it recounts.
         const growth = { ...amount, nanos: amount.nanos - (before?.get(resource)?.nanos ?? 0n) };
-        const limit = growth.nanos > 0n ? parseQuantity(hard[resource] ?? '') : undefined;
-        if (limit === undefined) continue;
+        if (growth.nanos <= 0n || (hard[resource] ?? status.hard?.[resource]) === undefined) continue;
+        const limit = parseQuantity(hard[resource] ?? '');
         const known = parseQuantity(used[resource] ?? '');
         const total = known === undefined ? growth : addQuantities(known, growth);
         totals[resource] = formatQuantity(total);
-        if (total.nanos > limit.nanos && !isForced) requested[resource] = formatQuantity(growth);
+        if (limit !== undefined && total.nanos > limit.nanos && !isForced) requested[resource] = formatQuantity(growth);
       }
       if (Object.keys(requested).length > 0) throw refuse(exceededText(quota, requested));
       if (Object.keys(totals).length === 0) return undefined;
-      const { status } = stored as ResourceQuota;
       return { ...stored, status: { ...status, used: { ...used, ...totals } } } as KubeObject;
     },
   };
