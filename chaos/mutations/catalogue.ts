@@ -13,6 +13,7 @@ import { PROGRESS_MUTATIONS } from './progress.ts';
 import { RECOVERY_MUTATIONS } from './recovery.ts';
 import { STORE_MUTATIONS } from './store.ts';
 import { TAKEOVER_MUTATIONS } from './takeover.ts';
+import { VALID_WRITE_MUTATIONS } from './valid-writes.ts';
 import { WATCH_MUTATIONS } from './watch.ts';
 
 /** All known bugs that are planted again, one at a time. */
@@ -28,6 +29,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...RECOVERY_MUTATIONS,
   ...KEY_MUTATIONS,
   ...CONTROLLER_MUTATIONS,
+  ...VALID_WRITE_MUTATIONS,
   ...PROGRESS_MUTATIONS,
   ...TAKEOVER_MUTATIONS,
   ...GENERATION_MUTATIONS,
