@@ -1,5 +1,5 @@
 import { column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf, USER_METADATA } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 import { immutable } from '../meta/rules.ts';
 import { podCertificateRequest, podCertificateRequestSpec } from './pod-certificate-request.ts';
 import { validateRequestSpec } from './pod-certificate-rules.ts';
@@ -16,9 +16,7 @@ export const podCertificateRequests = defineKind(podCertificateRequest, {
   // Their `pkixPublicKey` and `proofOfPossession` have no place in v1, and are treated as unknown fields.
   olderVersions: { v1alpha1: {}, v1beta1: {} },
   undelete: { isRoutine: () => true },
-  subresources: [
-    statusOf(podCertificateRequest, { keepMetadata: USER_METADATA, resetFields: ['spec'], validate: validateResponse }),
-  ],
+  subresources: [statusOf(podCertificateRequest, { ...ONLY_STATUS, validate: validateResponse })],
   fieldSelectors: {
     'spec.signerName': ({ spec }) => spec.signerName ?? '',
     'spec.podName': ({ spec }) => spec.podName ?? '',
