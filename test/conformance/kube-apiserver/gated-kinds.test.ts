@@ -72,7 +72,9 @@ const withoutLaterWording = (text: string): string =>
   text
     .replace(',"User":null', '')
     .replace('than 63 bytes', 'than 63 characters')
-    .replace('].type: Duplicate', ']: Duplicate');
+    .replace('].type: Duplicate', ']: Duplicate')
+    // From 1.37, the reason of a denial begins with the authorizer's name. Keelson omits it.
+    .replace(': node: ', ': ');
 
 /** Returns the parts of a response that both servers must agree on. */
 function verdictOf({ code, body, warnings = [] }: Answer): unknown {

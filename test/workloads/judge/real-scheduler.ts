@@ -83,9 +83,11 @@ export class RealScheduler {
       this.#attempt = { pod, verdict: { totals: new Map(), points: new Map(), victims: new Map() } };
     if (this.#attempt === undefined) return;
     const { verdict } = this.#attempt;
-    // From 1.37, a victim is a list of Pods.
-    if (/^Pods? (is a|are) potential preemption victims? on node$/.test(message))
-      verdict.victims.set(node, [...(verdict.victims.get(node) ?? []), pod || field('victim')]);
+    const addVictim = (key: string): unknown => verdict.victims.set(node, [...(verdict.victims.get(node) ?? []), key]);
+    if (message === 'Pod is a potential preemption victim on node') addVictim(pod);
+    // The message of 1.37 has a list, with one Pod unless Pods are scheduled in groups.
+    if (message === 'Pods are potential preemption victims on node')
+      addVictim(`${field('namespace')}/${field('name')}`);
     if (pod !== this.#attempt.pod) return;
     if (message === 'Plugin scored node for pod')
       verdict.points.set(node, `${verdict.points.get(node) ?? ''} ${field('plugin')}=${field('score')}`);
@@ -104,7 +106,8 @@ export class RealScheduler {
 const FIELDS: Readonly<Record<string, RegExp>> = {
   message: /\] "([^"]*)"/,
   pod: / pod="([^"]*)"/,
-  victim: / pods=\["([^"]*)"\]/,
+  name: / pods=.*?"name":"([^"]*)"/,
+  namespace: / pods=.*?"namespace":"([^"]*)"/,
   node: / node="([^"]*)"/,
   plugin: / plugin="([^"]*)"/,
   score: / score=(\d+)/,

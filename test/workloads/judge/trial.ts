@@ -88,7 +88,9 @@ async function decide(api: Api, pod: Body, places: ReadonlyMap<string, string>):
     if (spec.nodeName) return { node: spec.nodeName };
     const { reason, message } = status.conditions?.[0] ?? {};
     // The condition of a Pod that has preempted others stays, but has no explanation why preemption fails.
-    if (reason === 'Unschedulable' && message.includes('preemption:')) return { node: undefined, message };
+    // From 1.37, it names the node instead.
+    if (reason === 'Unschedulable' && /preemption: (?!found a potential placement)/.test(message))
+      return { node: undefined, message };
     if (spec.volumes !== undefined) await provision(api, pod);
     return undefined;
   };

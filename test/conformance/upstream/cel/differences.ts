@@ -48,11 +48,6 @@ const KNOWN: Readonly<Record<string, (found: Found) => boolean>> = {
   'a message numbers its type variables otherwise': ({ field, real, own }) =>
     field === 'problem' && unnumbered(real) === unnumbered(own),
   'a time zone is no file': ({ real }) => /(is|not) a directory/.test(failure(real)),
-  'a negative range is empty, as up to 1.36': ({ real }) => failure(real).includes('size must be non-negative, got'),
-  'the empty string is found beyond the end, as up to 1.36': ({ source, field, real, own }) =>
-    field === 'value' &&
-    (/ndexOf\("", /.test(source) ||
-      (/ndexOf\(.*, /.test(source) && Number(real.value) >= 0 && Number(own.value) > Number(real.value))),
   'a call with arguments of a wrong type fails with another text or cost': ({ source, field, real, own }) =>
     [real, own].every(({ error }) => error?.startsWith('no such overload')) &&
     (field === 'cost' || /flatten|matches|findAll/.test(source)),
