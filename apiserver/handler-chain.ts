@@ -71,14 +71,17 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
   );
   return (request) => {
     const exchange = new Exchange(request, server);
-    if (server.refreshKinds === undefined || !mayLackKind(exchange)) return handle(exchange);
+    if (server.refreshKinds === undefined || !mayLackKind(exchange, server)) return handle(exchange);
     return server.refreshKinds().then(() => handle(new Exchange(request, server)));
   };
 }
 
-/** Reports whether the response would show that the server has not received a new CRD yet. */
-const mayLackKind = ({ route, info }: Exchange): boolean =>
-  (route.type === 'none' || route.type === 'document') && /^\/(?:apis|openapi)(?:\/|$)/.test(info.path);
+/**
+ * Reports whether the response would show that the server has not received a new CRD yet. Processes that share a port
+ * must also agree on their documents.
+ */
+const mayLackKind = ({ route, info }: Exchange, { sharesPort = false }: ChainParts): boolean =>
+  (route.type === 'none' || (route.type === 'document' && sharesPort)) && /^\/(?:apis|openapi)(?:\/|$)/.test(info.path);
 
 function serveRoute(server: ChainParts): Handler {
   const serveResource = resources(server, VERBS);
@@ -147,6 +150,7 @@ export type ChainParts = AuthenticationParts &
     readonly scrape?: () => Promise<string>;
     /** Lets a worker catch up with a CRD that another one has reported as established. It never rejects. */
     readonly refreshKinds?: (() => Promise<void>) | undefined;
+    readonly sharesPort?: boolean;
     readonly interceptor?: Filter | undefined;
     /** Default: the server has started. */
     readonly isStarting?: () => boolean;

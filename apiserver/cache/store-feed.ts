@@ -370,6 +370,7 @@ export class StoreFeed {
       const fault = faultOf(error);
       if (error instanceof TransformError)
         this.#undecryptable = { key, reason: 'the value cannot be decrypted', fault };
+      if (error instanceof ApiError && error.tag === 'outdated') throw error;
       if (error instanceof TransformError || error instanceof FetchPending || isConversionPending(error)) throw error;
       this.#onError(`the object at ${key} cannot be read`, error);
       const reason = error instanceof UnreadableValue ? error.message : 'the value is malformed';

@@ -121,7 +121,8 @@ export function buildRequestHandler(
     shortages: releasing(formCache, shortages),
     usage: reports.usage,
     scrape: reports.metrics,
-    refreshKinds: settings.worker && (() => refreshKinds(settings, storage)),
+    refreshKinds: () => refreshKinds(settings, storage),
+    sharesPort: settings.worker !== undefined,
     metrics,
     health: {
       ...health,

@@ -27,6 +27,7 @@ import { detailToOpen, isSummarized, provides } from './cache-detail.ts';
 import type { Catalog } from './catalog.ts';
 import { ClientCaches } from './client-caches.ts';
 import type { ResourceDefinition } from './definition.ts';
+import { outdated } from './dependencies.ts';
 import { attributeOf } from './field-attribute.ts';
 import { groupResource } from './object-meta.ts';
 import { OwnWrites } from './own-writes.ts';
@@ -163,14 +164,17 @@ export class CachePool {
   /**
    * Returns the served form of a stored value. A server that lags could take a new field for one that its CRD no
    * longer has, and a client would write the object back without it. A field is therefore pruned only once the CRD is as
-   * new as the object. Must be called inside `withConversions`. Errors: UnreadableValue.
+   * new as the object. Must be called inside `withConversions`. Errors: UnreadableValue; `outdated` if
+   * the schemas of `storage` have been replaced.
    */
   servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
     const { source } = storage;
-    if (source === undefined || revision <= source.cache.revision) return servedBytes(storage, value, revision);
+    if (source === undefined) return servedBytes(storage, value, revision);
     return servedBytes(storage, value, revision, () => {
-      if (this.storeOf(source.resource) === this.storeOf(storage))
+      if (revision > source.cache.revision && this.storeOf(source.resource) === this.storeOf(storage))
         throw new FetchPending(source.cache.waitFor(revision, CACHE_LIMITS.freshTimeoutMs));
+      const [served] = this.catalog.versionsOf(storage.group, storage.plural);
+      if (!isSameList(versionSchemas(storage), versionSchemas(served))) throw outdated(source);
     });
   }
 
@@ -258,7 +262,8 @@ export class CachePool {
       fieldIds: fields.map(({ id }) => id),
       isUsed: true,
     };
-    if (this.#closed) cache.close();
+    // The change that has replaced a definition would have closed its cache.
+    if (this.#closed || definition.source?.holds() === false) cache.close();
     else {
       const others = this.#pooled.get(place) ?? [];
       this.#pooled.set(place, wanted === 'events' ? [...others, pooled] : [pooled, ...others]);
@@ -394,8 +399,12 @@ export class CachePool {
 /** Returns the schemas of a custom resource. An object may be stored in any version, and is read with that one's. */
 function customSchemas(versions: readonly ResourceDefinition[]): readonly Schema[] {
   const custom = versions.filter(({ builtIn }) => !builtIn);
-  return [...(custom[0]?.versionSchemas?.values() ?? []), ...custom.map(({ schema }) => schema)];
+  return [...versionSchemas(custom[0]), ...custom.map(({ schema }) => schema)];
 }
+
+const versionSchemas = (definition: ResourceDefinition | undefined): readonly Schema[] => [
+  ...(definition?.versionSchemas?.values() ?? []),
+];
 
 const selectableFields = (versions: readonly ResourceDefinition[]): readonly Attribute[] =>
   versions.flatMap((version) => Object.keys(version.fieldSelectors).map((field) => attributeOf(version, field)));

@@ -27,6 +27,11 @@ export function checkCached(dependencies: readonly Dependency[]): void {
   for (const dependency of dependencies) if (!dependency.holds()) throw outdated(dependency);
 }
 
+/** Errors: `outdated` if the CRD of a definition has changed. */
+export function checkDefinition({ source }: { readonly source?: Dependency }): void {
+  if (source?.holds() === false) throw outdated(source);
+}
+
 /**
  * Returns the dependencies that are verified after a number of failures. Each failure was followed by `catchUp`, so the
  * others are at least as new as the request. Otherwise, a program that keeps changing a policy would stop all writes.
@@ -94,7 +99,7 @@ export async function repeatIfOutdated<T>(
     try {
       return await attempt(dependencies);
     } catch (error) {
-      if (!isOutdated(error)) {
+      if (!isOutdated(error) && !hasLostContainer(error, dependencies)) {
         if (dependencies.hasWritten || !isRejection(error) || request.signal?.aborted) throw error;
         const verified = verify(stores, verifiedAfter(0, dependencies), { ...request, isBrief: true });
         if (!(await verified.then(() => false, isOutdated))) throw error;
@@ -104,6 +109,10 @@ export async function repeatIfOutdated<T>(
     await catchUp(dependencies.all);
   }
 }
+
+/** A change of a CRD also closes its watch cache, which fails the reads that wait for it. */
+const hasLostContainer = (error: unknown, { all, hasWritten }: Dependencies): boolean =>
+  error instanceof ApiError && !hasWritten && all.some((one) => one.isContainer && !one.holds());
 
 /** These errors concern the object itself or the server's load. A webhook that cannot be called causes a 500. */
 const isRejection = (error: unknown): boolean =>

@@ -15,7 +15,11 @@ export const REGISTRY_LIMITS = {
   /** The transactions that are sent together for the quotas of one namespace: at first, and at most. */
   firstQuotaRound: 16,
   quotaRound: 128,
-  /** How long a write waits for its turn at the quotas. Source: apiserver admission/plugin/resourcequota. */
+  /** A writer that loses this many races for a quota in a row requests a turn: for so many attempts, and at most so long. */
+  quotaLosses: 2,
+  quotaTurnAttempts: 2,
+  quotaTurnMs: 2_000,
+  /** How long a write waits to be charged. Source: apiserver admission/plugin/resourcequota. */
   quotaWaitMs: 10_000,
   /** How long it waits for the controller to count a new quota, and how often it looks. */
   quotaCountMs: 5_000,

@@ -63,6 +63,10 @@ export function markerToSet(
   return next !== undefined && sameJson(factsOf(old), factsOf(next)) ? undefined : marker;
 }
 
+/** Returns the key at which servers request turns at the quotas of a namespace (`quota-turns.ts`). */
+export const turnKeyOf = (prefix: string, namespace: string): string =>
+  `${prefix}.changed/turns/${bucketOf(namespace)}`;
+
 /** All servers of a store must agree on this function. */
 function bucketOf(name: string): number {
   let hash = 0;

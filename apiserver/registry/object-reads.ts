@@ -11,7 +11,7 @@ import type { ObjectStore, StoredValue } from '../store/object-store.ts';
 import { UnreadableValue, unreadableObject } from '../store/unreadable.ts';
 import type { CachePool } from './cache-pool.ts';
 import type { ResourceDefinition } from './definition.ts';
-import { checkCached } from './dependencies.ts';
+import { checkDefinition } from './dependencies.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { groupResource } from './object-meta.ts';
 import { decodeStored } from './stored-form.ts';
@@ -79,13 +79,18 @@ export class ObjectReads {
     const bytes = await withConversions(() =>
       readable(value.key, () => this.#caches.servedBytes(cached, value.value, value.revision)),
     );
-    checkCached(definition.source ? [definition.source] : []);
+    checkDefinition(definition);
     return new Entry({ namespace, name }, value.revision, bytes);
   }
 
-  /** See `CachePool.forClient`. */
+  /** See `CachePool.forClient`. Errors: `outdated`. */
   cacheFor(definition: ResourceDefinition, detail: Detail): ClientCache | Promise<ClientCache> {
-    return this.#caches.forClient(definition, detail);
+    const checked = (cache: ClientCache): ClientCache => {
+      checkDefinition(definition);
+      return cache;
+    };
+    const cache = this.#caches.forClient(definition, detail);
+    return cache instanceof Promise ? cache.then(checked) : checked(cache);
   }
 
   /**
@@ -128,7 +133,7 @@ export class ObjectReads {
       );
     };
     const objects = await eachWithConversions(page.items, entryOf, pacer);
-    checkCached(definition.source ? [definition.source] : []);
+    checkDefinition(definition);
     const last = page.items.at(-1)?.key.slice(prefix.length);
     const next = page.more && last !== undefined ? `${last}\0` : undefined;
     return { objects, revision: page.revision, next, remaining: page.count - page.items.length };

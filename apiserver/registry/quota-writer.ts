@@ -3,18 +3,17 @@ import type { CancelSignal } from '../../base/cancel.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Compare, PutRequest } from '../../proto/gen/etcd.ts';
-import type { ResourceCache } from '../cache/types.ts';
 import { internalError, requestTimedOut } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { type Additions, isAt, isNotAfter, isResultOf, NO_ADDITIONS } from '../store/compares.ts';
+import { type Additions, isAt, isResultOf, NO_ADDITIONS } from '../store/compares.ts';
 import type { ObjectStore, StoreCall, WriteResult } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
 import type { Charge } from './charge.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
-import { markerOf } from './markers.ts';
 import type { ObjectReads } from './object-reads.ts';
-import { lossOnRewrite } from './rewrite.ts';
+import { type QuotaPlace, type QuotaState, QuotaStates, selectionAt } from './quota-states.ts';
+import { QuotaTurns } from './quota-turns.ts';
 import { bytesForStore } from './stored-form.ts';
 
 const QUOTAS = { group: '', plural: 'resourcequotas' };
@@ -31,9 +30,6 @@ export interface ChargedWrite {
 }
 
 interface Waiting extends ChargedWrite {
-  /** The names of its quotas, and the condition that it has no others. */
-  readonly quotas: readonly string[];
-  readonly selection: Compare;
   readonly sinceMs: number;
   /** Set once the quotas have been read after its arrival. Only then is a refusal certain. */
   isChecked: boolean;
@@ -41,14 +37,8 @@ interface Waiting extends ChargedWrite {
   readonly reject: (error: unknown) => void;
 }
 
-/** A state of a quota. */
-interface Version {
-  readonly object: KubeObject;
-  readonly revision: number;
-}
-
 /** The state that a quota will have after the transactions of a round so far. */
-interface Expected {
+interface Expected extends Pick<QuotaState, 'key' | 'loss'> {
   object: KubeObject;
   condition: Compare;
   isStored: boolean;
@@ -71,16 +61,16 @@ interface Step {
  */
 export class QuotaWriter {
   readonly #caches: CachePool;
-  readonly #reads: ObjectReads;
+  readonly #states: QuotaStates;
   readonly #clock: Clock;
   /** By namespace, while it has a round. */
   readonly #queues = new Map<string, Waiting[]>();
-  /** By key: the states that this server has written or read, which the watch cache may still lack. */
-  readonly #known = new BoundedMap<Version>(REGISTRY_LIMITS.knownQuotaBytes);
+  readonly #turns = new BoundedMap<QuotaTurns>(REGISTRY_LIMITS.knownQuotaBytes);
+  readonly #lostUpdates = new WeakMap<object, number>();
 
   constructor(parts: { readonly caches: CachePool; readonly reads: ObjectReads; readonly clock: Clock }) {
     this.#caches = parts.caches;
-    this.#reads = parts.reads;
+    this.#states = new QuotaStates(parts.reads);
     this.#clock = parts.clock;
   }
 
@@ -105,16 +95,15 @@ export class QuotaWriter {
       await sleep(this.#clock, REGISTRY_LIMITS.quotaPollMs);
       if (signal?.aborted) throw requestTimedOut();
     }
-    const selection = isNotAfter(markerOf(this.store.prefix, { resource, namespace, name: '' }) ?? '', cache.revision);
-    if (quotas.length === 0) return send({ compares: [selection], puts: [] });
+    const place = { resource, store: this.store, cache, namespace };
+    if (quotas.length === 0) return send({ compares: [selectionAt(place, cache.revision)], puts: [] });
     const job = this.#clock.job?.();
     try {
       return await new Promise((resolve, reject) => {
-        const names = quotas.map(({ name }) => name);
-        const waiting = { ...write, quotas: names, selection, sinceMs, isChecked: false, resolve, reject };
+        const waiting = { ...write, sinceMs, isChecked: false, resolve, reject };
         const queue = this.#queues.get(namespace);
         if (queue !== undefined) queue.push(waiting);
-        else void this.#work({ resource, cache, namespace }, [waiting]);
+        else void this.#work(place, [waiting]);
       });
     } finally {
       if (job?.isRunning === false) await job.nextSlice();
@@ -132,6 +121,19 @@ export class QuotaWriter {
     throw timedOut();
   }
 
+  /** Called when an update has lost a race. If that of a quota keeps losing, the charges pause for it. */
+  async noteLoss(
+    update: Pick<QuotaPlace, 'namespace'> & { readonly definition: ResourceDefinition },
+    attemptMs: number,
+  ): Promise<void> {
+    if (!update.definition.builtIn || update.definition.plural !== QUOTAS.plural) return;
+    const losses = (this.#lostUpdates.get(update) ?? 0) + 1;
+    this.#lostUpdates.set(update, losses);
+    // After the request, its next attempt still has the state from before it.
+    if (losses % (2 * REGISTRY_LIMITS.quotaLosses) === REGISTRY_LIMITS.quotaLosses)
+      await new QuotaTurns(this.store, this.#clock, update.namespace).request(3 * attemptMs);
+  }
+
   /** Waits until the watch cache has the stored quotas. Errors: ApiError. */
   async catchUp(): Promise<void> {
     const resource = this.#definition;
@@ -146,74 +148,73 @@ export class QuotaWriter {
     return charge.awaits(quota) && this.#clock.nowMs() < sinceMs + REGISTRY_LIMITS.quotaCountMs;
   }
 
-  async #work(place: Place, queue: Waiting[]): Promise<void> {
+  async #work(place: QuotaPlace, queue: Waiting[]): Promise<void> {
     this.#queues.set(place.namespace, queue);
+    const turns = this.#turns.get(place.namespace) ?? new QuotaTurns(this.store, this.#clock, place.namespace);
+    this.#turns.adopt(place.namespace, turns, TURNS_BYTES);
+    let last: Outcome | undefined;
     let size: number = REGISTRY_LIMITS.firstQuotaRound;
-    let mustRead = false;
-    /** A write that was first in its round and failed, and the revisions of the quotas that it required. */
-    let suspect: Suspect | undefined;
+    let losses = 0;
     while (queue.length > 0) {
       const writes = queue.splice(0, size);
+      const startedMs = this.#clock.nowMs();
       try {
-        const versions = await this.#versionsOf(place, writes, mustRead);
-        if (suspect !== undefined && isSameRevisions(suspect, versions)) {
-          writes.splice(writes.indexOf(suspect.write), 1);
-          suspect.write.resolve(suspect.result);
-        }
-        const { steps, deferred } = await this.#plan(place, writes, versions);
-        const results = await Promise.all(steps.map((step) => this.#send(step)));
-        const failed = steps.filter((_, i) => results[i] !== undefined).map(({ write }) => write);
-        const [result] = results;
-        suspect = result && failed[0] && { write: failed[0], result, versions };
-        queue.unshift(...failed, ...deferred);
-        mustRead = failed.length + deferred.length > 0;
-        // A failure wastes all transactions after it.
-        if (failed.length > 0) size = 2 * (steps.length - failed.length) + 1;
-        else size = Math.min(2 * size, REGISTRY_LIMITS.quotaRound);
+        last = await this.#run(place, turns, { writes, last });
       } catch (error) {
         for (const { reject } of writes) reject(error);
-        suspect = undefined;
+        last = undefined;
+        continue;
       }
+      const { stored, failed, deferred, hasPaused } = last;
+      queue.unshift(...failed, ...deferred);
+      // A failure wastes all transactions after it.
+      if (failed.length > 0) size = 2 * stored + 1;
+      else if (!hasPaused) size = Math.min(2 * size, REGISTRY_LIMITS.quotaRound);
+      if (hasPaused) continue;
+      losses = stored === 0 && failed.length > 0 ? losses + 1 : 0;
+      if (losses < REGISTRY_LIMITS.quotaLosses) continue;
+      await turns.request(this.#clock.nowMs() - startedMs);
+      losses = 0;
+      size = REGISTRY_LIMITS.quotaRound;
     }
     this.#queues.delete(place.namespace);
   }
 
-  /** Returns the newest known state of the writes' quotas, by name. A deleted one is left out. */
-  async #versionsOf(place: Place, writes: readonly Waiting[], mustRead: boolean): Promise<Versions> {
-    const { resource, cache, namespace } = place;
-    const versions = new Map<string, Version>();
-    const load = async (name: string): Promise<void> => {
-      const key = this.#reads.keyOf(resource, namespace, name);
-      const known = mustRead ? undefined : this.#known.get(key);
-      if (known !== undefined && known.revision >= (cache.get(namespace, name)?.resourceVersion ?? Infinity))
-        return void versions.set(name, known);
-      const cached = mustRead ? undefined : this.#reads.cached(resource, namespace, name);
-      const stored = cached ?? (await this.store.get(key, { resource: RESOURCE, isShared: true })).value;
-      if (stored === undefined) return this.#known.delete(key);
-      const decoded = await this.#reads.decodeForWrite(resource, stored);
-      const loss = lossOnRewrite(resource, decoded.object, decoded);
-      if (loss !== undefined) throw loss;
-      const version = { object: decoded.object, revision: stored.revision };
-      versions.set(name, version);
-      this.#remember(key, version, stored.value.length);
-    };
-    await Promise.all([...new Set(writes.flatMap(({ quotas }) => quotas))].map(load));
+  /** Sends one round. After a round that has left writes unsettled, it first reads the quotas from the store. */
+  async #run(
+    place: QuotaPlace,
+    turns: QuotaTurns,
+    { writes, last }: { readonly writes: readonly Waiting[]; readonly last: Outcome | undefined },
+  ): Promise<Outcome> {
+    const mustRead = last !== undefined && last.failed.length + last.deferred.length > 0;
+    const [{ states, selection }, hasPaused] = await Promise.all([
+      mustRead ? this.#states.stored(place) : this.#states.cached(place),
+      last !== undefined && last.failed.length > 0 && turns.giveWay(),
+    ]);
+    if (hasPaused) return { stored: 0, failed: [], deferred: writes, hasPaused };
     if (mustRead) for (const write of writes) write.isChecked = true;
-    return versions;
+    const blamed = last?.suspect && hasSameQuotas(last.suspect, states) ? last.suspect : undefined;
+    blamed?.write.resolve(blamed.result);
+    const { steps, deferred } = await this.#plan(
+      place,
+      writes.filter((write) => write !== blamed?.write),
+      states,
+    );
+    const shared = [selection, turns.conditionAfter(Math.max(0, ...states.map(({ revision }) => revision)))];
+    const results = await Promise.all(steps.map((step) => this.#send(step, shared)));
+    const failed = steps.filter((_, i) => results[i] !== undefined).map(({ write }) => write);
+    const suspect = results[0] && failed[0] && { write: failed[0], result: results[0], states };
+    return { stored: steps.length - failed.length, failed, deferred, suspect, hasPaused };
   }
 
   /** Chains the writes that fit, and settles those that certainly do not. The others wait for the next round. */
-  async #plan({ resource, namespace }: Place, writes: readonly Waiting[], versions: Versions): Promise<Round> {
-    const expected = new Map<string, Expected>();
-    for (const [name, { object, revision }] of versions) {
-      const condition = isAt(this.#reads.keyOf(resource, namespace, name), revision);
-      expected.set(name, { object, condition, isStored: true });
-    }
+  async #plan({ resource }: QuotaPlace, writes: readonly Waiting[], states: readonly QuotaState[]): Promise<Round> {
+    const expected = states.map(
+      (state): Expected => ({ ...state, condition: isAt(state.key, state.revision), isStored: true }),
+    );
     const round: Round = { steps: [], deferred: [] };
     for (const write of writes) {
-      const quotas = write.quotas
-        .flatMap((name) => expected.get(name) ?? [])
-        .filter(({ object }) => write.charge.concerns(object));
+      const quotas = expected.filter(({ object }) => write.charge.concerns(object));
       if (write.signal?.aborted) write.reject(requestTimedOut());
       else if (this.#clock.nowMs() > write.sinceMs + REGISTRY_LIMITS.quotaWaitMs) write.reject(timedOut());
       else if (quotas.some(({ object }) => this.#awaits(write, object))) write.resolve(undefined);
@@ -236,59 +237,65 @@ export class QuotaWriter {
     for (const quota of quotas) {
       const object = write.charge.addTo(quota.object);
       if (object === undefined) continue;
-      const put = await this.store.putOf(quota.condition.key, bytesForStore(resource, object), RESOURCE);
+      if (quota.loss !== undefined) throw quota.loss;
+      const put = await this.store.putOf(quota.key, bytesForStore(resource, object), RESOURCE);
       changes.push({ quota, object, put });
     }
-    const compares = [write.selection, ...changes.map(({ quota }) => quota.condition)];
+    const compares = changes.map(({ quota }) => quota.condition);
     for (const { quota, object, put } of changes)
       Object.assign(quota, { object, condition: isResultOf(put), isStored: false });
     return { write, compares, charged: changes };
   }
 
   /** Settles a step's write, or returns its result if a quota may have caused that. */
-  async #send({ write, compares, charged }: Step): Promise<WriteResult | undefined> {
+  async #send({ write, compares, charged }: Step, shared: readonly Compare[]): Promise<WriteResult | undefined> {
     try {
-      const result = await write.send({ compares, puts: charged.map(({ put }) => put) }, true);
+      const result = await write.send({ compares: compares.concat(shared), puts: charged.map(({ put }) => put) }, true);
       if (!write.isFinal(result)) return result;
       if (result.done)
         for (const { object, put } of charged)
-          this.#remember(put.key, { object, revision: result.revision }, put.value.length);
+          this.#states.remember({ key: put.key, object, revision: result.revision }, put.value.length);
       write.resolve(result);
     } catch (error) {
       write.reject(error);
     }
     return undefined;
   }
-
-  #remember(key: string, version: Version, storedBytes: number): void {
-    this.#known.adopt(key, version, DECODED_SIZE * storedBytes);
-  }
 }
 
-/** A decoded object takes about this many times the size of its JSON. */
-const DECODED_SIZE = 4;
-
-interface Place {
-  readonly resource: ResourceDefinition;
-  readonly cache: ResourceCache;
-  readonly namespace: string;
-}
-
-type Versions = ReadonlyMap<string, Version>;
+const TURNS_BYTES = 256;
 
 interface Round {
   readonly steps: Step[];
   readonly deferred: Waiting[];
 }
 
+/** What a round has left to do. */
+interface Outcome {
+  /** The number of transactions that have settled their write. */
+  readonly stored: number;
+  readonly failed: readonly Waiting[];
+  readonly deferred: readonly Waiting[];
+  readonly suspect?: Suspect | undefined;
+  /** Whether it has given way to another writer instead. */
+  readonly hasPaused: boolean;
+}
+
+/** A write that was first in its round and failed, and the quotas that it required. */
 interface Suspect {
   readonly write: Waiting;
   readonly result: WriteResult;
-  readonly versions: Versions;
+  readonly states: readonly QuotaState[];
 }
 
 /** If the quotas are as the write required, another of its conditions has failed. */
-const isSameRevisions = ({ write, versions }: Suspect, now: Versions): boolean =>
-  write.quotas.every((name) => versions.get(name)?.revision === now.get(name)?.revision);
+function hasSameQuotas({ write, states }: Suspect, now: readonly QuotaState[]): boolean {
+  const revisionsOf = (all: readonly QuotaState[]): string =>
+    all
+      .filter(({ object }) => write.charge.concerns(object))
+      .map(({ revision }) => revision)
+      .join();
+  return revisionsOf(states) === revisionsOf(now);
+}
 
 const timedOut = (): Error => internalError('resource quota evaluation timed out');

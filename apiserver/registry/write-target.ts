@@ -87,9 +87,11 @@ export function untilDone<T>(
   if (first.done) return first;
   let { current } = first;
   const again = async (hasWaited: boolean): Promise<T | undefined> => {
+    const startedMs = parts.clock.nowMs();
     const outcome = await attempt(hasWaited ? await readStored(parts, target) : current);
     if (outcome.done) return outcome;
     current = outcome.current;
+    await parts.quotas.noteLoss(target, parts.clock.nowMs() - startedMs);
     return undefined;
   };
   const key = parts.reads.keyOf(target.definition, target.namespace, target.name);

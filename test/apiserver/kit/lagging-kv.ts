@@ -1,5 +1,5 @@
 import type { KvClient, WatchStream } from '../../../etcd-client/kv-client.ts';
-import type { TxnRequest } from '../../../proto/gen/etcd.ts';
+import type { RangeRequest, TxnRequest } from '../../../proto/gen/etcd.ts';
 
 /** One server's link to a shared store. */
 export interface LaggingLink {
@@ -8,6 +8,7 @@ export interface LaggingLink {
   lag(): void;
   /** Called before each transaction is passed on. */
   beforeTxn: (request: TxnRequest) => Promise<void> | undefined;
+  beforeRange: (request: RangeRequest) => Promise<void> | undefined;
 }
 
 /** Returns a link whose caches stay as far behind as they can, without any timing. */
@@ -43,13 +44,18 @@ export function laggingLink(store: KvClient): LaggingLink {
     await link.beforeTxn(request);
     return store.txn(request, options);
   };
-  const own: Record<string | symbol, unknown> = { watch, txn };
+  const range: KvClient['range'] = async (request, options) => {
+    await link.beforeRange(request);
+    return store.range(request, options);
+  };
+  const own: Record<string | symbol, unknown> = { watch, txn, range };
   const link: LaggingLink = {
     kv: new Proxy(store, { get: (target, name) => own[name] ?? Reflect.get(target, name)?.bind(target) }),
     lag() {
       for (const hold of holds) hold();
     },
     beforeTxn: () => undefined,
+    beforeRange: () => undefined,
   };
   return link;
 }

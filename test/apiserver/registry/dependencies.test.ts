@@ -26,12 +26,12 @@ describe('a write is valid when it is stored', { timeout: 60_000 }, () => {
     };
     const kind = plural.toUpperCase();
     const spec = { group: 'acme.io', scope: 'Namespaced', names: { plural, kind }, versions: versionsOf({}) };
+    link.lag();
     await a.must('POST', CRDS, named(`${plural}.acme.io`, { spec }));
     const path = `/apis/acme.io/v1/namespaces/default/${plural}`;
-    await eventually('the CRD is served', async () => {
-      await b.must('GET', CRDS);
-      return (await a.send('GET', path)).code === 200 && (await b.send('GET', path)).code === 200;
-    });
+    await eventually('the CRD is served', async () => (await a.send('GET', path)).code === 200);
+    // A server looks for new CRDs before it responds that a path does not exist.
+    assert.match((await b.send('GET', `${path}/absent`)).body.message, /"absent" not found/);
     const crd = `${CRDS}/${plural}.acme.io`;
     return {
       crd,
@@ -103,10 +103,20 @@ describe('a write is valid when it is stored', { timeout: 60_000 }, () => {
 
   it('and its watch cache prunes none', async () => {
     const { path, objectOf, change } = await install('watched');
+    await b.must('GET', path);
     await change({ added: { type: 'string' } });
     await a.must('POST', path, objectOf('w', { added: 'kept' }));
-    const list = await eventually('a list', async () => (await b.send('GET', path)).body.items);
-    assert.deepEqual(list[0].spec, { added: 'kept' });
+    assert.deepEqual((await b.must('GET', path)).items[0].spec, { added: 'kept' });
+  });
+
+  it('nor does one that starts while the CRD changes', async () => {
+    const { path, objectOf, change } = await install('listed');
+    await change({ added: { type: 'string' } });
+    await a.must('POST', path, objectOf('w', { added: 'kept' }));
+    link.beforeRange = async ({ key }) => {
+      if (key.includes('/listed/')) await b.must('GET', CRDS);
+    };
+    for (let i = 0; i < 2; i++) assert.deepEqual((await b.must('GET', path)).items[0].spec, { added: 'kept' });
   });
 
   it('and applies the new validation, without the warnings of the first attempt', async () => {

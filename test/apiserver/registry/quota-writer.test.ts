@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../kit/wait.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 import { keysPutBy, twoServers } from './two-servers.ts';
@@ -8,7 +8,7 @@ import { keysPutBy, twoServers } from './two-servers.ts';
 const named = (name: string) => ({ metadata: { name } });
 
 describe('a charge and its object are one transaction', { timeout: 60_000 }, () => {
-  const { link, a, b, namespace, beforeWriteOf } = twoServers({ controllers: ['resourcequota'] });
+  const { kv, link, a, b, namespace, beforeWriteOf } = twoServers({ controllers: ['resourcequota'] });
 
   async function withQuota(...limits: number[]) {
     const path = await namespace();
@@ -73,6 +73,34 @@ describe('a charge and its object are one transaction', { timeout: 60_000 }, () 
       answers.filter(({ code }) => ![201, 403, 409].includes(code)),
       [],
     );
+  });
+
+  it('a server with a slow link gets its turn beside one that keeps charging', async () => {
+    const { secrets, quota } = await withQuota(1e6);
+    let isDone = false;
+    const charging = (async () => {
+      for (let i = 0; !isDone; i++) await a.must('POST', secrets, named(`fast-${i}`));
+    })();
+    link.beforeTxn = () => sleep(30);
+    try {
+      await b.must('POST', secrets, named('slow'));
+      await b.must('PATCH', quota, { spec: { hard: { secrets: 2e6 } } });
+    } finally {
+      isDone = true;
+      await charging;
+    }
+  });
+
+  it('a resource that cannot be read holds up no other', async () => {
+    const path = await namespace();
+    kv.put1(`/registry/podtemplates/${path.split('/').at(-1)}/damaged`, Buffer.from('{'));
+    const hard = { secrets: 1, 'count/podtemplates': 1 };
+    await a.must('POST', `${path}/resourcequotas`, { ...named('q'), spec: { hard } });
+    await a.must('POST', `${path}/secrets`, named('s'));
+    await a.must('DELETE', `${path}/secrets/s`);
+    const usage = async () => (await a.must('GET', `${path}/resourcequotas/q`)).status.used;
+    await eventually('the share is free', async () => (await usage()).secrets === '0');
+    assert.deepEqual(await usage(), { secrets: '0' });
   });
 
   it('the controller frees shares while creates continue, and never one that is in use', async () => {

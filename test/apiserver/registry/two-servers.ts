@@ -28,6 +28,7 @@ export function twoServers(settings: Parameters<typeof startWholeServer>[0]) {
   });
   afterEach(() => {
     link.beforeTxn = () => undefined;
+    link.beforeRange = () => undefined;
   });
   after(() => Promise.all(servers.map((server) => server.close())));
   const [a, b] = [clientOf(() => servers[0] as WholeServer), clientOf(() => servers[1] as WholeServer)];

@@ -1,7 +1,7 @@
 import { persistentVolumeClaim } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
-import { type Amounts, greatest, parseAmounts, sumAmounts } from '../../../apiserver/api/core/pod-spec/resources.ts';
-import { countsIn, type DeviceContext, quotaRulesOf } from '../../../apiserver/api/core/quota-usage.ts';
+import { type Amounts, greatest, parseAmounts } from '../../../apiserver/api/core/pod-spec/resources.ts';
+import { type DeviceContext, quotaRulesOf } from '../../../apiserver/api/core/quota-usage.ts';
 import { type ResourceQuota, resourceQuota } from '../../../apiserver/api/core/resource-quota.ts';
 import { service } from '../../../apiserver/api/core/service.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
@@ -12,8 +12,8 @@ import type { EncodedObjects, Stored } from '../../../apiserver/controller-api/i
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, keyOf, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
-import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { countedChanges } from './counted-changes.ts';
+import { QuotaCount } from './quota-count.ts';
 
 /** Kinds with their own quantities. Each of their changes causes a recount; for other kinds, only a deletion does. */
 const MEASURED = ['pods', 'persistentvolumeclaims', 'services', 'resourceclaims.resource.k8s.io'];
@@ -43,33 +43,39 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
     async reconcile(key, tools) {
       const cached = tools.get(resourceQuota, key.namespace, key.name);
       if (cached === undefined) return void uncertain.delete(keyText(key));
-      const caches = cachesOf(client, resourcesOf(cached, devicesOf(key.namespace, tools)));
-      await Promise.all([...caches.values()].map((cache) => cache.ready()));
-      for (const cache of caches.values()) changes.follow(cache);
+      const devices = devicesOf(key.namespace, tools);
+      const count = new QuotaCount(cachesOf(client, resourcesOf(cached, devices)), devices);
+      await count.wait((cache) => cache.ready());
+      for (const cache of count.caches) changes.follow(cache);
       // Before the count, so that a Pod that expires during it causes another one.
       scheduleRecount(cached, tools);
-      if (same(statusOf(cached, usageOf(cached, caches, tools)), cached.status)) return;
-
-      // A charge is stored together with its object, so the caches then have every object that `quota` includes.
-      const quota = await tools.live(resourceQuota, key.namespace, key.name);
-      if (quota === undefined || quota.metadata.uid !== cached.metadata.uid || !same(quota.spec, cached.spec)) return;
-      await Promise.all([...caches.values()].map((cache) => cache.waitFresh()));
-      const counted = usageOf(quota, caches, tools);
-      // An earlier update that is still on its way would release the same usage. It fails once the quota has changed.
-      const isExclusive = uncertain.has(keyText(key));
-      const change = (draft: ResourceQuota): void => {
-        const isChanged = draft.metadata.resourceVersion !== quota.metadata.resourceVersion;
-        if (isChanged && (isExclusive || !same(draft.spec, quota.spec))) return;
-        draft.status = statusOf(
-          draft,
-          corrected(parseAmounts(draft.status.used), parseAmounts(quota.status.used), counted),
-        );
-      };
-      uncertain.add(keyText(key));
-      await tools.update(resourceQuota, quota, change, { subresource: 'status', isBrief: true });
-      uncertain.delete(keyText(key));
+      if (!same(count.statusOf(cached, count.usageOf(cached, tools.clock.wallMs())), cached.status))
+        await correct(cached, count, tools);
+      count.checkComplete();
     },
   });
+
+  async function correct(cached: ResourceQuota, count: QuotaCount, tools: Tools): Promise<void> {
+    const key = keyOf(cached);
+    // A charge is stored together with its object, so the caches then have every object that `quota` includes.
+    const quota = await tools.live(resourceQuota, key.namespace, key.name);
+    if (quota === undefined || quota.metadata.uid !== cached.metadata.uid || !same(quota.spec, cached.spec)) return;
+    await count.wait((cache) => cache.waitFresh());
+    const counted = count.usageOf(quota, tools.clock.wallMs());
+    // An earlier update that is still on its way would release the same usage. It fails once the quota has changed.
+    const isExclusive = uncertain.has(keyText(key));
+    const change = (draft: ResourceQuota): void => {
+      const isChanged = draft.metadata.resourceVersion !== quota.metadata.resourceVersion;
+      if (isChanged && (isExclusive || !same(draft.spec, quota.spec))) return;
+      draft.status = count.statusOf(
+        draft,
+        corrected(parseAmounts(draft.status.used), parseAmounts(quota.status.used), counted),
+      );
+    };
+    uncertain.add(keyText(key));
+    await tools.update(resourceQuota, quota, change, { subresource: 'status', isBrief: true });
+    uncertain.delete(keyText(key));
+  }
 }
 
 /**
@@ -82,14 +88,6 @@ function corrected(present: Amounts, earlier: Amounts, counted: Amounts): Amount
     return [name, freed > 0n ? { ...amount, nanos: amount.nanos - freed } : amount] as const;
   });
   return greatest([counted, new Map(lowered.filter(([, { nanos }]) => nanos > 0n))]);
-}
-
-function statusOf({ spec: { hard = {} } }: ResourceQuota, used: Amounts): ResourceQuota['status'] {
-  const texts = Object.keys(hard).map((name) => {
-    const amount = used.get(name);
-    return [name, amount === undefined ? '0' : formatQuantity(amount)] as const;
-  });
-  return texts.length === 0 ? {} : { hard: { ...hard }, used: Object.fromEntries(texts) };
 }
 
 /** Schedules a recount for the changes that no event announces. */
@@ -141,18 +139,4 @@ function cachesOf(client: ApiClient, resources: readonly string[]): ReadonlyMap<
       return cache === undefined ? [] : [[resource, cache] as const];
     }),
   );
-}
-
-/** Returns the usage of the objects that count in a quota. */
-function usageOf(quota: ResourceQuota, caches: ReadonlyMap<string, EncodedObjects>, tools: Tools): Amounts {
-  const { namespace = '' } = quota.metadata;
-  const wanted: ResourceQuota = { ...quota, status: { hard: quota.spec.hard ?? {} } };
-  const devices = devicesOf(namespace, tools);
-  const nowMs = tools.clock.wallMs();
-  const usages = [...caches].flatMap(([resource, cache]) => {
-    const rules = quotaRulesOf(resource, devices);
-    const objects = cache.list(namespace).map((one) => one.object());
-    return objects.filter((one) => countsIn(wanted, rules, one)).map((one) => rules.usage(one, nowMs));
-  });
-  return sumAmounts(usages);
 }
