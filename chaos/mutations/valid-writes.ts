@@ -52,14 +52,14 @@ export const VALID_WRITE_MUTATIONS: readonly Mutation[] = [
     story: 'a charge overwrites a usage that it has not read, so two servers take the same last unit',
     profile: 'stale-quotas',
     file: QUOTA_WRITER,
-    find: '[write.selection, ...changes.map(({ quota }) => quota.condition)]',
-    replace: '[write.selection]',
+    find: 'changes.map(({ quota }) => quota.condition)',
+    replace: '[]',
   }),
   planted('quota-unseen-is-not-charged', {
     story: 'a server whose cache lacks a new quota writes without a charge',
     profile: 'stale-quotas',
     file: QUOTA_WRITER,
-    find: 'send({ compares: [selection], puts: [] })',
+    find: 'send({ compares: [selectionAt(place, cache.revision)], puts: [] })',
     replace: 'send({ compares: [], puts: [] })',
   }),
   planted('quota-returns-with-old-usage', {
