@@ -184,7 +184,7 @@ test('an export tries again if a master takes the lock, but not if another comma
     const { kv, clock } = new Cluster();
     await commit(kv, [ADOPTION.put({ stage: 'adopted' })]);
     // The notice comes between the command's checks and its write. The master confirms the step that follows.
-    const report = { name: 'm1', apiUrl: '', peerUrl: VOTER, revision: kv.revision + 3 };
+    const report = { name: 'm1', apiUrl: '', peerUrl: VOTER, revision: kv.revision + 2 };
     const print = (): void => void commit(kv, [write, ADOPTION_REPORTS.put(report, VOTER)]);
     const io = { kv, clock, print, sealKey: () => '', responds: async () => true, timeoutMs: 0 };
     await assert.rejects(
