@@ -41,6 +41,8 @@ export interface ApiClient {
   readonly discovery: Discovery;
   /** Returns the objects of a stored, namespaced resource, built-in or custom; undefined if there is no such resource. */
   namespacedObjects(group: string, plural: string): EncodedObjects | undefined;
+  /** Asks the store whether a CRD exists. Unlike `Tools.live`, it starts no cache of all CRDs. Errors: ApiError. */
+  hasCrd(name: string): Promise<boolean>;
   readonly scales: Scales;
   /** Returns the body of an aggregated server's response; undefined if no APIService matches. Errors: ApiError. */
   readonly readAggregated: (read: AggregatedRead) => Promise<string | undefined>;

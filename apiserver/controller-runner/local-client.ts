@@ -4,6 +4,7 @@ import type { ApiClient, Credentials } from '../controller-api/api-client.ts';
 import type { LeaderFence } from '../store/leader-fence.ts';
 import type { RegistryOf } from './controller-registry.ts';
 import { EventRecorder } from './events.ts';
+import { hasCrd } from './has-crd.ts';
 import { localObjects } from './local-objects.ts';
 import { localCalls } from './object-calls.ts';
 import type { RecordServices } from './runner.ts';
@@ -27,6 +28,7 @@ export function localClient(services: RecordServices, identity: Identity): ApiCl
       const definition = catalog.versionsOf(group, plural)[0];
       return definition?.scope === 'Namespaced' && definition.stored ? localObjects(registry, definition) : undefined;
     },
+    hasCrd: (name) => hasCrd(services.calls, name),
     scales: localScales(services),
     readAggregated: identity.readAggregated,
     authorizer,

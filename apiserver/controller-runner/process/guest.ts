@@ -6,6 +6,7 @@ import type { EventSubject } from '../../controller-api/record.ts';
 import { readJson, writeJson } from '../../scheme/exact-json.ts';
 import { BASELINE_FEATURES, type Features } from '../../scheme/features.ts';
 import type { Controller } from '../controller.ts';
+import { hasCrd } from '../has-crd.ts';
 import type { ResourceName } from '../object-calls.ts';
 import { type PauseState, runnable } from '../operator-pause.ts';
 import { QueueMetrics } from '../queue-metrics.ts';
@@ -195,6 +196,7 @@ class Guest {
         const kind = this.#catalog.all().find((one) => one.group === group && one.plural === plural);
         return kind?.isNamespaced && kind.stored ? this.#mirror(kind) : undefined;
       },
+      hasCrd: (name) => hasCrd(this.#services.calls, name),
       scales: {
         read: (namespace, target) => call('readScale', { namespace, target }),
         write: (namespace, target, change) => call('writeScale', { namespace, target, change }),

@@ -103,6 +103,20 @@ describe('a charge and its object are one transaction', { timeout: 60_000 }, () 
     assert.deepEqual(await usage(), { secrets: '0' });
   });
 
+  it('the objects of a CRD that the controller does not serve are not counted as absent', async () => {
+    const versions = [{ name: 'v1', served: false, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }];
+    const spec = { group: 'acme.io', scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' }, versions };
+    await a.must('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+      ...named('widgets.acme.io'),
+      spec,
+    });
+    const quotas = `${await namespace()}/resourcequotas`;
+    const hard = { 'count/widgets.acme.io': 1, 'count/misspelt.acme.io': 1 };
+    await a.must('POST', quotas, { ...named('q'), spec: { hard } });
+    const used = await eventually('a count', async () => (await a.must('GET', `${quotas}/q`)).status.used);
+    assert.deepEqual(used, { 'count/misspelt.acme.io': '0' });
+  });
+
   it('the controller frees shares while creates continue, and never one that is in use', async () => {
     const { secrets, used } = await withQuota(4);
     const live = new Set<string>();

@@ -24,9 +24,14 @@ export class QuotaCount {
     return [...this.#caches.values()];
   }
 
+  /** Reports whether a resource was served when the count began. */
+  knows(resource: string): boolean {
+    return this.#caches.has(resource) || this.#failures.has(resource);
+  }
+
   async wait(until: (cache: EncodedObjects) => Promise<void>): Promise<void> {
     const waits = [...this.#caches].map(([resource, cache]) =>
-      until(cache).catch((error: unknown) => this.#fail(resource, error)),
+      until(cache).catch((error: unknown) => this.fail(resource, error)),
     );
     await Promise.all(waits);
   }
@@ -40,7 +45,7 @@ export class QuotaCount {
         const objects = cache.list(quota.metadata.namespace).map((one) => one.object());
         return objects.filter((one) => countsIn(wanted, rules, one)).map((one) => rules.usage(one, nowMs));
       } catch (error) {
-        this.#fail(resource, error);
+        this.fail(resource, error);
         return [];
       }
     });
@@ -65,7 +70,8 @@ export class QuotaCount {
     for (const error of this.#failures.values()) throw error;
   }
 
-  #fail(resource: string, error: unknown): void {
+  /** Leaves a resource out of the count. */
+  fail(resource: string, error: unknown): void {
     this.#caches.delete(resource);
     this.#failures.set(resource, error);
   }

@@ -61,6 +61,10 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
     const quota = await tools.live(resourceQuota, key.namespace, key.name);
     if (quota === undefined || quota.metadata.uid !== cached.metadata.uid || !same(quota.spec, cached.spec)) return;
     await count.wait((cache) => cache.waitFresh());
+    // Another server may have stored objects of a CRD that this one has not received yet.
+    for (const resource of resourcesOf(quota).filter((one) => one.includes('.') && !count.knows(one)))
+      if (await client.hasCrd(resource))
+        count.fail(resource, new Error(`${resource} are not served, and cannot be counted`));
     const counted = count.usageOf(quota, tools.clock.wallMs());
     // An earlier update that is still on its way would release the same usage. It fails once the quota has changed.
     const isExclusive = uncertain.has(keyText(key));
