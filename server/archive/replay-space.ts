@@ -9,7 +9,9 @@ import { nodeDisk } from '../../io/node/disk.ts';
 import { freeDiskBytes, isInMemory } from '../../io/node/free-space.ts';
 import { memoryLimitBytes, processMemory } from '../../io/node/memory.ts';
 import type { BackendOp } from '../../storage/backend/backend.ts';
+import { packedStore } from '../../storage/backend/packed.ts';
 import { piecesOf } from '../../storage/backend/pieces.ts';
+import { rocksStore } from '../../storage/backend/rocks.ts';
 import { RESTORE_ORDER } from '../../storage/machine/machine.ts';
 import { openScratch, scratchParent } from '../process/scratch.ts';
 
@@ -113,10 +115,6 @@ class GrowingBackend implements ReplayBackend {
       throw new DiskError('IO', parent, `cannot hold the archived store (${messageOf(error)})${this.#advice}`);
     });
     await this.#assertSpace(this.#scratch.path, neededBytes);
-    const [{ packedStore }, { rocksStore }] = await Promise.all([
-      import('../../storage/backend/packed.ts'),
-      import('../../storage/backend/rocks.ts'),
-    ]);
     const store = rocksStore(nodeDisk, { maxCacheBytes: planMemory(this.#place.limitBytes).bufferBytes });
     const view = this.#backend.view();
     this.#backend = await packedStore(store, () => undefined).open(join(this.#scratch.path, 'backend'));
