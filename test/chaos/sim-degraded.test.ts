@@ -43,7 +43,8 @@ const CASES = [
   ['equally starved members keep their leader', [starved, starved, starved], '0 open open open'],
   ['equally stuck members keep their watches', [hungDatabase, hungDatabase, hungDatabase], '0 open open open'],
   ['a hung disk ends watches', [undefined, LASTING_FAULTS['a hung disk']], '0 open ended open'],
-  ['a mute follower ends watches', [undefined, LASTING_FAULTS['no outgoing connections']], '0 open ended open'],
+  ['a mute follower ends watches', [undefined, LASTING_FAULTS['no outgoing packets']], '0 open ended open'],
+  ['one that only cannot dial keeps them', [undefined, LASTING_FAULTS['no outgoing connections']], '0 open open open'],
 ] as const;
 
 for (const [name, faults, expected] of CASES) test(name, async () => assert.equal(await disturb(faults), expected));
