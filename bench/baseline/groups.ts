@@ -86,7 +86,10 @@ async function apiServers({ names, baseline, seconds, warmUpSeconds }: Options, 
     const scale = { ...kube.DEFAULT_SCALE, seconds };
     for (const load of API_WORKLOADS.filter(({ name }) => names.includes(name))) {
       for (const side of sides) await kube.prepare(side, load, { ...scale, seconds: warmUpSeconds });
-      await pairs.take(load.name, sides, async (side) => rateOf(await kube.measure(side, load, scale)));
+      await pairs.take(load.name, sides, async (side) => {
+        const run = await kube.measure(side, load, scale);
+        return { ...rateOf(run), 'CPU µs each': (1e6 * (run.apiCpuSeconds + run.storeCpuSeconds)) / run.operations };
+      });
     }
   } finally {
     await Promise.all(sides.map((side) => side.stop()));
