@@ -19,6 +19,11 @@ export function copyName(clusterId: bigint, copyId: bigint): string {
   return `${PREFIX}${clusterId.toString(16)}-${copyId.toString(16)}`;
 }
 
+/** Reports whether a timeline was written for the store with this id, by its members or from a copy. */
+export function isOfStore({ cluster }: Timeline, clusterId: bigint): boolean {
+  return ['', PREFIX].some((prefix) => cluster.startsWith(`${prefix}${clusterId.toString(16)}-`));
+}
+
 /**
  * Returns the recent timeline that shares history with a new copy of the cluster `clusterId`, if any. The id is not
  * proof: it derives from etcd's flags, so it survives a start on empty disks. Errors: ArchiveError, DiskError.

@@ -9,6 +9,12 @@ export function findConfigFile(named: string | undefined): string | undefined {
   return named === '' || named === 'none' ? undefined : named;
 }
 
+/** Returns the file that a command takes its defaults from, unless that is the default one and only for other users. */
+export function findReadableConfigFile(environment: Readonly<Record<string, string | undefined>>): string | undefined {
+  const path = findConfigFile(environment['KEELSON_CONFIG_FILE'] || undefined);
+  return path === DEFAULT_CONFIG_FILE && isDefaultFileHidden() ? undefined : path;
+}
+
 /** Reports whether the default file is only for other users. This one may then manage clusters of its own. */
 export function isDefaultFileHidden(): boolean {
   try {

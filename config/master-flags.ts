@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { DEFAULT_CONFIG_FILE, findConfigFile, isDefaultFileHidden } from './default-file.ts';
+import { DEFAULT_CONFIG_FILE, findReadableConfigFile } from './default-file.ts';
 import { type Given, givenOf } from './flag.ts';
 import type { Environment } from './member/sources.ts';
 import { readSettingsFile } from './settings-file.ts';
@@ -39,7 +39,6 @@ export function defaultMasterDirectory(environment: Environment = process.env, w
 }
 
 function configuredDirectory(environment: Environment): string | undefined {
-  const path = findConfigFile(environment['KEELSON_CONFIG_FILE'] || undefined);
-  if (path === undefined || (path === DEFAULT_CONFIG_FILE && isDefaultFileHidden())) return undefined;
-  return readSettingsFile(MASTER_DIRECTORY_FLAG, path).inputs[0]?.text;
+  const path = findReadableConfigFile(environment);
+  return path === undefined ? undefined : readSettingsFile(MASTER_DIRECTORY_FLAG, path).inputs[0]?.text;
 }

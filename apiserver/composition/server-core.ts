@@ -243,7 +243,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const { storeClock = clock, archive, quorum, revisionSampleMs: intervalMs } = settings;
   if (intervalMs !== undefined)
     void keepSampling(store, { clock: storeClock, intervalMs, quorum, signal: stopping.signal });
-  const past = { store, catalog, admission, authorizer, archive, pools: { ...pools, registry } };
+  const isFork = settings.extension?.simulation?.fork !== undefined;
+  const past = { store, catalog, admission, authorizer, archive, isFork, pools: { ...pools, registry } };
   const health = healthChecks({ ...settings, stopping: life.retiring, problem: () => life.problem });
   let name = settings.identity;
   const handle = buildRequestHandler(settings, {

@@ -1,5 +1,4 @@
 import { setMaxListeners } from 'node:events';
-import { isRevisionText } from '../../base/revision-text.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
@@ -10,24 +9,19 @@ import type { PastOperation } from '../filters/past-route.ts';
 import { bytesReply, type Reply } from '../handlers/reply.ts';
 import { reportReply } from '../handlers/report-reply.ts';
 import { Access } from '../past/access.ts';
-import { deletedSince } from '../past/deleted.ts';
-import { diffSince } from '../past/diff.ts';
-import { ALLOWABLE } from '../past/harms.ts';
 import { PAST_LIMITS } from '../past/limits.ts';
 import { openLiveSpan } from '../past/live-span.ts';
-import { objectHistory } from '../past/object-history.ts';
 import { PastObjects } from '../past/objects.ts';
-import { type Moment, Past } from '../past/past.ts';
+import { allowedOf, isSet, momentOf, selectionOf, timelineOf } from '../past/parameters.ts';
+import { Past } from '../past/past.ts';
 import type { PastQuery } from '../past/query.ts';
-import type { Harm } from '../past/reports.ts';
+import { type Noted, readPast, withNotes } from '../past/read.ts';
 import { planRevert } from '../past/revert/plan.ts';
 import type { PastArchive } from '../past/span.ts';
-import type { Selection } from '../past/undelete/select.ts';
 import { type UndeleteParts, undelete, undeleteSelection } from '../past/undelete/undelete.ts';
 import type { UserInfo } from '../request.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject } from '../scheme/json.ts';
-import { parseLabelSelector } from '../selectors/label-selector.ts';
 import { storeFailure } from '../store/store-failure.ts';
 
 export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 'features' | 'admission' | 'pools'> {
@@ -35,6 +29,7 @@ export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 
   readonly clock: Clock;
   readonly authorizer: Authorizer;
   readonly archive: PastArchive | undefined;
+  readonly isFork: boolean;
   readonly stopping: AbortSignal;
 }
 
@@ -53,7 +48,7 @@ export function pastRequests(services: PastServices): (exchange: Exchange, opera
     for (const signal of signals) signal.addEventListener('abort', end);
     try {
       const working = withQuery({ services, limiter, exchange, signal: ending.signal }, (query) =>
-        run(operation, { query, exchange, services, signal: ending.signal }),
+        withNotes(run(operation, { query, exchange, services, signal: ending.signal }), () => query.past.limitations()),
       );
       // The work pauses, and the store's clock of a seeded cluster stands still between calls.
       clock.holdFor?.(working);
@@ -87,7 +82,7 @@ async function withQuery<T>(
   work: (query: PastQuery) => Promise<T>,
 ): Promise<T> {
   const { services, limiter, exchange, signal } = call;
-  const { store, clock, archive: source, authorizer } = services;
+  const { store, clock, archive: source, authorizer, isFork } = services;
   const archive = source && (() => limiter.enterArchive(signal).then(() => source));
   const timeline = timelineOf(exchange.query);
   for (let attempt = 1; ; attempt++) {
@@ -98,6 +93,7 @@ async function withQuery<T>(
         signal,
         archive,
         timeline,
+        isFork,
         live: await openLiveSpan(store, clock, signal),
       });
       const objects = new PastObjects(services, past);
@@ -108,23 +104,14 @@ async function withQuery<T>(
   }
 }
 
-function run(operation: PastOperation, call: Call & { readonly query: PastQuery }): Promise<unknown> {
+function run(operation: PastOperation, call: Call & { readonly query: PastQuery }): Promise<Noted> {
   const { query, exchange, services, signal } = call;
   const { info, user, auditId, warnings, audit, request, query: parameters } = exchange;
-  const since = momentOf(parameters, 'since');
-  const namespace = parameters.get('namespace') ?? '';
   switch (operation) {
     case 'history':
-      return objectHistory(query, info, {
-        since,
-        limit: limitOf(parameters),
-        withStatus: isSet(parameters, 'status', 'true'),
-      });
     case 'diff':
-      if (since === undefined) throw badRequest('the parameter since is required');
-      return diffSince(query, namespace, since);
     case 'deleted':
-      return deletedSince(query, selectionOf(parameters));
+      return readPast(query, { operation, named: info, parameters });
     case 'revert':
       return planRevert(query, {
         ...selectionOf(parameters),
@@ -154,47 +141,6 @@ function run(operation: PastOperation, call: Call & { readonly query: PastQuery 
       return undelete(query, info, options);
     }
   }
-}
-
-const selectionOf = (parameters: URLSearchParams): Selection => ({
-  namespace: parameters.get('namespace') ?? '',
-  labels: parseLabelSelector(parameters.get('labelSelector') ?? ''),
-  since: momentOf(parameters, 'since'),
-  until: momentOf(parameters, 'until'),
-});
-
-function momentOf(parameters: URLSearchParams, name: string): Moment | undefined {
-  const text = parameters.get(name);
-  if (text === null) return undefined;
-  if (isRevisionText(text)) return { revision: Number(text) };
-  const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(timeMs)) throw badRequest(`the parameter ${name} must be a revision or a time in RFC 3339`);
-  return { timeMs };
-}
-
-function allowedOf(parameters: URLSearchParams): readonly Harm[] {
-  const words = new Set(parameters.get('allow')?.split(','));
-  const allowed = ALLOWABLE.filter((harm) => words.has(harm));
-  if (allowed.length < words.size) throw badRequest(`the parameter allow must list some of ${ALLOWABLE.join(',')}`);
-  return allowed;
-}
-
-function timelineOf(parameters: URLSearchParams): number | undefined {
-  const text = parameters.get('timeline');
-  if (text === null) return undefined;
-  if (/^[1-9]\d{0,15}$/.test(text)) return Number(text);
-  throw badRequest('the parameter timeline must be a positive integer');
-}
-
-function limitOf(parameters: URLSearchParams): number {
-  const limit = Number(parameters.get('limit') ?? PAST_LIMITS.versions);
-  if (Number.isInteger(limit) && limit >= 1 && limit <= PAST_LIMITS.maxVersions) return limit;
-  throw badRequest(`the parameter limit must be from 1 to ${PAST_LIMITS.maxVersions}`);
-}
-
-function isSet(parameters: URLSearchParams, name: string, only: string): boolean {
-  if (parameters.getAll(name).some((text) => text !== only)) throw badRequest(`the parameter ${name} must be ${only}`);
-  return parameters.has(name);
 }
 
 /** Limits the requests in flight, and lets one at a time hold a part of the archive in memory. */

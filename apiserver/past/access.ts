@@ -21,11 +21,11 @@ export const verbsToRead = ({ span }: Point): readonly string[] =>
 
 /** Decides what a caller may do with objects of the past. Only present permissions count. */
 export class Access {
-  readonly #authorizer: Authorizer;
+  readonly #authorizer: Pick<Authorizer, 'authorize'>;
   readonly #user: UserInfo;
   readonly #objects: PastObjects;
 
-  constructor(authorizer: Authorizer, user: UserInfo, objects: PastObjects) {
+  constructor(authorizer: Pick<Authorizer, 'authorize'>, user: UserInfo, objects: PastObjects) {
     this.#authorizer = authorizer;
     this.#user = user;
     this.#objects = objects;

@@ -2,7 +2,8 @@ import { PAST_LIMITS } from './limits.ts';
 import { type Deletion, isKind, type Located, objectName } from './objects.ts';
 import { pointReport } from './past.ts';
 import type { PastQuery } from './query.ts';
-import type { DeletedReport } from './reports.ts';
+import { type DeletedReport, resourceText } from './reports.ts';
+import { valueAt } from './span.ts';
 import { Survey } from './survey.ts';
 import { hasController, isUnfinished } from './undelete/item.ts';
 import type { Selection } from './undelete/select.ts';
@@ -19,9 +20,10 @@ export async function deletedSince(
   const survey = await Survey.begin(query, namespace);
   const found: DeletedReport['objects'][number][] = [];
   const seen = new Set<string>();
+  const unreadable = new Set<string>();
   const report = (...notes: readonly string[]): DeletedReport => ({
     objects: found,
-    notes: [...survey.notes(), ...notes],
+    notes: [...survey.notes(), ...unreadable, ...notes],
   });
   const last = until === undefined ? past.now.revision : (await past.locate(until)).revision;
   for await (const end of past.spans()) {
@@ -40,7 +42,12 @@ export async function deletedSince(
       seen.add(place.key);
       const before = { span, revision: revision - 1 };
       if (!(await survey.reaches(place.definition, before))) continue;
-      const object = (await objects.at(before, place)) ?? {};
+      const value = await valueAt(before, place.key);
+      const object = (value && (await objects.shown(place.definition, value))) ?? {};
+      if (typeof object === 'string') {
+        unreadable.add(`some ${resourceText(objectName(place))} are left out: ${object}`);
+        continue;
+      }
       const uid = object.metadata?.uid;
       if (uid === undefined || hasController(object) || !labels.matches(object.metadata?.labels ?? {})) continue;
       const current = await objects.at(past.now, place);

@@ -12,7 +12,10 @@ const CALL = { timeoutMs: STORE_LIMITS.callTimeoutMs };
 
 /** The history that the store still has, from its last compaction until the request began. */
 export interface LiveSpan extends Span {
+  readonly source: 'live';
   readonly clusterId: bigint;
+  /** The earliest time for which `revisionAt` gives one of its revisions. */
+  readonly timesSinceMs?: number | undefined;
 }
 
 /** Opens the live history. Errors, also of its methods: StoreError, COMPACTED after a compaction in the meantime. */
@@ -64,6 +67,7 @@ export async function openLiveSpan(store: ObjectStore, clock: Clock, signal: Abo
   return {
     source: 'live',
     clusterId: header?.clusterId ?? 0n,
+    timesSinceMs: times.knownSince(from),
     from,
     to,
     timeOf: (revision) => times.timeOf(revision),

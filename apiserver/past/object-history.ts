@@ -67,7 +67,7 @@ export async function objectHistory(
   }
   const versions = versionsOf(steps).slice(0, limit);
   if (versions.length === 0) {
-    const what = `${resourceText(named)} "${named.name}" not found`;
+    const what = `${resourceText(named)} "${named.name}" ${notes.size === 0 ? 'not found' : 'cannot be shown'}`;
     throw new ApiError(404, 'NotFound', [what, ...notes, ...(end === undefined ? [past.endText()] : [])].join('; '));
   }
   if (end !== '') notes.add(end ?? past.endText());

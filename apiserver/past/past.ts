@@ -9,12 +9,14 @@ import { readStoredObject } from '../registry/stored-object.ts';
 import { withKeys } from '../scheme/pending-key.ts';
 import { objectKey } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
+import { type Gap, gapsText, iso, rangesText, revisionText } from './coverage.ts';
 import { PAST_LIMITS } from './limits.ts';
 import type { LiveSpan } from './live-span.ts';
 import type { PointReport } from './reports.ts';
 import {
   type ArchivedSpan,
   type Change,
+  type LastSpan,
   oneKey,
   type PastArchive,
   type PastValue,
@@ -38,20 +40,21 @@ export interface KeyState {
 }
 
 export interface PastParts {
-  readonly store: ObjectStore;
+  readonly store: Pick<ObjectStore, 'prefix' | 'reveal'>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly live: LiveSpan;
-  /** Undefined if the server has no archive. Resolves when it is this request's turn to read it. */
-  readonly archive: (() => Promise<PastArchive>) | undefined;
+  readonly live: LiveSpan | LastSpan;
+  /** The archive that precedes a store's history, if it has one. Resolves when it is this request's turn to read it. */
+  readonly archive?: (() => Promise<PastArchive>) | undefined;
+  readonly isFork?: boolean | undefined;
   /** The timeline of the archive that precedes the live history. Default: the cluster's own. */
   readonly timeline?: number | undefined;
 }
 
 /** The live history and the archive as one sequence of spans, for one request. Methods fail with ApiError. */
 export class Past {
-  readonly live: LiveSpan;
-  /** The present, as of the start of the request. */
+  readonly live: Span;
+  /** The present, as of the start of the request; without a store, the end of the archive. */
   readonly now: Point;
   readonly timeline: number | undefined;
   /** Whether the caller may read the archive. */
@@ -65,6 +68,9 @@ export class Past {
   #opened: { readonly entry: ArchivedSpan; readonly span: Span } | undefined;
   /** The start of the oldest span that a search has reached, and whether a limit ended it there. */
   #searched: { readonly revision: number; readonly isCut: boolean };
+  /** The gaps that searches have passed, by the revision before each. */
+  readonly #gaps = new Map<number, Gap>();
+  #identity: Promise<string | undefined> | undefined;
 
   constructor(parts: PastParts) {
     this.#parts = parts;
@@ -76,9 +82,11 @@ export class Past {
 
   /** Finds a moment, preferably in the live history. Errors: ApiError 410 with the range that exists. */
   async locate(moment: Moment): Promise<Point> {
-    const { live } = this;
+    const { live } = this.#parts;
     const isTime = 'timeMs' in moment;
     await this.#checkTimeline();
+    if (live.source === 'archive' && (isTime ? moment.timeMs > live.toMs : moment.revision > live.to))
+      throw expired(`${momentText(moment)} is not in the history yet`);
     this.rejectFuture(moment);
     const revision = isTime ? live.revisionAt(moment.timeMs) : moment.revision;
     if (revision !== undefined && revision >= live.from) return { span: live, revision: Math.min(revision, live.to) };
@@ -92,11 +100,13 @@ export class Past {
     }
     if (revision !== undefined && isTime && archived.some(({ from, to }) => from <= revision && revision <= to))
       return this.locate({ revision });
+    if (live.source === 'archive')
+      throw expired(`${momentText(moment)} is not in the history: ${rangesText(archived)}`);
     // The times are lost when an API server restarts, but the revisions are not.
     const advice = isTime && revision === undefined ? '; try a revision from keelson history' : '';
     const other =
       archived.length > 0 && this.timeline === undefined ? '; for a point before a restore, add --timeline' : '';
-    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}${advice}${other}`);
+    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(live, archived)}${advice}${other}`);
   }
 
   /** Errors: ApiError 400. */
@@ -118,12 +128,17 @@ export class Past {
     yield start;
     let reached = start.span.from;
     if (reached <= 1) return;
-    for (const entry of (await this.#archived()).toReversed()) {
+    const archived = await this.#archived();
+    for (const entry of archived.toReversed()) {
       if (entry.from >= reached) continue;
       this.#beganMs ??= this.#parts.clock.nowMs();
       const isCut = this.#parts.clock.nowMs() - this.#beganMs > this.searchMs;
       this.#searched = { revision: isCut ? reached : entry.from, isCut };
       if (isCut) return;
+      if (entry.to < reached) {
+        const toMs = archived.find(({ from }) => from === reached)?.fromMs;
+        this.#gaps.set(entry.to, { from: entry.to, fromMs: entry.toMs, to: reached, toMs });
+      }
       const span = await this.#open(entry);
       yield { span, revision: Math.min(span.to, reached) };
       reached = entry.from;
@@ -152,28 +167,31 @@ export class Past {
   endText(): string {
     const { revision, isCut } = this.#searched;
     if (isCut) return `the search stopped at revision ${revision}: name an earlier time`;
-    if (revision <= 1) return 'the history is complete';
+    if (revision <= 1 && this.limitations().length === 0) return 'the history is complete';
     return `the history begins at revision ${revision}${this.#archiveHint()}`;
   }
 
+  /** Describes the changes that the searches so far could not see: those in gaps, and after the end of an archive. */
+  limitations(): readonly string[] {
+    const { live } = this.#parts;
+    const end = live.source === 'archive' && `the archive ends at ${revisionText(live.to, live.toMs)}`;
+    return [gapsText([...this.#gaps.values()]), end && `${end}, and later changes are unknown`].flatMap(
+      (text) => text || [],
+    );
+  }
+
   #archiveHint(): string {
-    if (this.#parts.archive === undefined) return '; the API server has no archive (--backup-url)';
+    const { live, archive, isFork } = this.#parts;
+    if (live.source === 'archive') return '';
+    if (isFork) return '; a fork has no history of its source, whose archive history and diff read with --backup-url';
+    if (archive === undefined) return '; the API server has no archive (--backup-url)';
     return this.usesArchive ? '' : '; reading the archive requires the verb "history"';
   }
 
-  #rangeText(archived: readonly ArchivedSpan[]): string {
-    const { from, to } = this.live;
-    const sinceMs = this.#parts.store.times.knownSince(from);
-    const live = `the store has revisions ${from} to ${to}${sinceMs === undefined ? '' : `, with times since ${iso(sinceMs)}`}`;
-    const ranges: { fromMs: number; toMs: number; to: number }[] = [];
-    for (const span of archived) {
-      const last = ranges.at(-1);
-      if (last !== undefined && span.from <= last.to) Object.assign(last, { toMs: span.toMs, to: span.to });
-      else ranges.push({ fromMs: span.fromMs, toMs: span.toMs, to: span.to });
-    }
-    const texts = ranges.slice(-4).map(({ fromMs, toMs }) => `${iso(fromMs)} to ${iso(toMs)}`);
-    const earlier = ranges.length > texts.length ? ', and earlier points' : '';
-    return `${live}${texts.length === 0 ? this.#archiveHint() : `; the archive has ${texts.join(', ')}${earlier}`}`;
+  #rangeText({ from, to, timesSinceMs }: LiveSpan, archived: readonly ArchivedSpan[]): string {
+    const times = timesSinceMs === undefined ? '' : `, with times since ${iso(timesSinceMs)}`;
+    const earlier = archived.length === 0 ? this.#archiveHint() : `; ${rangesText(archived)}`;
+    return `the store has revisions ${from} to ${to}${times}${earlier}`;
   }
 
   /** Rejects a named timeline that cannot be used, even if the live history would suffice. */
@@ -193,15 +211,16 @@ export class Past {
   }
 
   async #archived(): Promise<readonly ArchivedSpan[]> {
-    const { archive } = this.#parts;
+    const { archive, live } = this.#parts;
+    if (live.source === 'archive') return live.all;
     if (archive === undefined || !this.usesArchive) return [];
-    this.#listed ??= archive().then((source) => this.#list(source));
+    this.#listed ??= archive().then((source) => this.#list(source, live));
     return this.#listed;
   }
 
   /** The archive is a moment behind the store, which matters right after a compaction. */
-  async #list(source: PastArchive): Promise<readonly ArchivedSpan[]> {
-    const { clock, signal, live } = this.#parts;
+  async #list(source: PastArchive, live: LiveSpan): Promise<readonly ArchivedSpan[]> {
+    const { clock, signal } = this.#parts;
     const untilMs = clock.nowMs() + PAST_LIMITS.archiveLagMs;
     for (;;) {
       const spans = await source.spans(live.clusterId, this.timeline).catch(unreadable);
@@ -216,10 +235,11 @@ export class Past {
   async #open(entry: ArchivedSpan): Promise<Span> {
     if (this.#opened?.entry === entry) return this.#opened.span;
     this.#opened = undefined;
+    this.#identity ??= this.#identityAt(this.now);
+    const now = await this.#identity;
     const span = await entry.open(this.#parts.signal).catch(unreadable);
     // The id of a cluster derives from its flags, so an unrelated one may have had the same.
     const then = await this.#identityAt({ span, revision: span.to });
-    const now = await this.#identityAt(this.now);
     if (then !== undefined && then !== now) unreadable('it belongs to another cluster');
     this.#opened = { entry, span };
     return span;
@@ -262,7 +282,6 @@ function unreadable(error: unknown): never {
   throw serviceUnavailable(`cannot read the archive: ${messageOf(error)}`);
 }
 
-const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 const momentText = (moment: Moment): string =>
   'timeMs' in moment ? iso(moment.timeMs) : `revision ${moment.revision}`;
 

@@ -46,6 +46,13 @@ export interface ArchivedSpan extends Pick<Span, 'from' | 'to'> {
   open(signal: AbortSignal): Promise<Span>;
 }
 
+/** The newest span of an archive that is read without its store. It takes the place of the live history. */
+export interface LastSpan extends Span, Pick<ArchivedSpan, 'toMs'> {
+  readonly source: 'archive';
+  /** All spans of the archive, oldest first, including this one. */
+  readonly all: readonly ArchivedSpan[];
+}
+
 /** The archive of continuous backup. */
 export interface PastArchive {
   /**

@@ -8,6 +8,7 @@ import {
   BACKUP_RESTORE_FLAGS,
   BACKUP_VERIFY_FLAGS,
 } from '../../config/backup-flags.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { CommandName } from '../../config/command-names.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import type { Table } from '../../config/setting.ts';
@@ -32,6 +33,8 @@ interface Subcommand {
   readonly flags: Table;
   /** Whether a master's --data-dir may name the archive. */
   readonly takesMaster?: boolean;
+  /** Whether it deletes objects. A variable or the configuration file then does not select the archive. */
+  readonly deletes?: boolean;
   /** `selection` has the flags that have selected the archive. */
   run(archive: Archive, given: Given, selection: Given): Promise<Report>;
 }
@@ -84,6 +87,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Follows the state hashes, and gives each history its own timeline. The one that was written last stays in place with the common past. No restorable point is lost, and the command can be repeated after an interruption. It rejects a timeline to which a cluster is seen to write.',
     examples: ['repair --backup-url s3://backups/prod --backup-key-file backup.key --dry-run'],
     flags: BACKUP_REPAIR_FLAGS,
+    deletes: true,
     takesMaster: true,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_REPAIR_FLAGS, given);
@@ -98,6 +102,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Deletes the log before the retained period and thins out the older bases. The retention is that of the masters that write the archive, unless flags replace it. It never deletes an object that a retained point needs, and may run while the cluster writes.',
     examples: ['prune --backup-url s3://backups/prod --keep-all 3d --dry-run'],
     flags: BACKUP_PRUNE_FLAGS,
+    deletes: true,
     takesMaster: true,
     async run(archive, given, selection) {
       const flags = parseFlags(BACKUP_PRUNE_FLAGS, given);
@@ -119,6 +124,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Deletes a timeline with all its points, such as that of a copy that was started by mistake. It rejects the only timeline that can be restored, and one to which a cluster is seen to write.',
     examples: ['remove --backup-url s3://backups/prod --timeline 2 --dry-run'],
     flags: BACKUP_REMOVE_FLAGS,
+    deletes: true,
     takesMaster: true,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_REMOVE_FLAGS, given);
@@ -163,18 +169,14 @@ function followCommand(exit: (code: number) => void): Command {
   });
 }
 
-function commandOf(
-  { name, summary, description, examples, flags, takesMaster, run }: Subcommand,
-  exit: (code: number) => void,
-): Command {
+function commandOf(subcommand: Subcommand, exit: (code: number) => void): Command {
+  const { name, summary, description, examples, flags, takesMaster, run } = subcommand;
   const command = leafCommand(name).summary(summary).description(description);
   const given = addSettings(command, takesMaster ? { ...flags, 'data-dir': DRILL_FLAGS['data-dir'] } : flags);
   command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
   command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);
   return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
-    const settings = takesMaster
-      ? (await import('../flags/drill-options.ts')).findArchive(givenOf(DRILL_FLAGS, given))
-      : (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
+    const settings = await archiveOf(subcommand, given);
     const { withArchive } = await import('../../server/archive/open.ts');
     const { data, lines, isFailure } = await withArchive(settings, (archive) =>
       run(archive, takesMaster ? givenOf(flags, given) : given, givenOf(DRILL_FLAGS, given)),
@@ -182,4 +184,15 @@ function commandOf(
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
     if (isFailure === true) exit(EXIT.failure);
   });
+}
+
+async function archiveOf({ flags, takesMaster, deletes }: Subcommand, given: Given): Promise<ArchiveSettings> {
+  if (takesMaster) {
+    const { findArchive, withDefaultArchive } = await import('../flags/drill-options.ts');
+    const selection = givenOf(DRILL_FLAGS, given);
+    return findArchive(deletes ? selection : withDefaultArchive(selection));
+  }
+  const { withConfiguredArchive } = await import('../../config/archive-sources.ts');
+  const table = { ...flags, ...ARCHIVE_SETTINGS };
+  return (await options()).requiredArchive(parseFlags(table, withConfiguredArchive(given, ARCHIVE_SETTINGS)));
 }

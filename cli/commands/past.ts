@@ -1,5 +1,7 @@
 import { Command } from 'commander';
 import { EXIT } from '../../config/usage-error.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { PAST_ARCHIVE_FLAGS } from '../flags/past-flags.ts';
 import type { ReadOptions, UndeleteOptions } from '../past/commands.ts';
 import type { RevertOptions } from '../past/revert.ts';
 import { addOutput } from './output.ts';
@@ -31,7 +33,7 @@ export function historyCommand(): Command {
   const command = clusterCommand('history')
     .summary('show the versions of an object, even a deleted one')
     .description(
-      "Shows the versions of an object, newest first, with the fields that changed and the manager that changed them. It reads the store's history, and the archive of continuous backup if the API server has one.",
+      "Shows the versions of an object, newest first, with the fields that changed and the manager that changed them. It reads the store's history, and the archive of continuous backup if the API server has one. With --backup-url, it reads only that archive, and needs no server.",
     )
     .argument('<object...>', 'KIND/NAME, with any name of the kind that kubectl accepts')
     .option('-n, --namespace <NAME>', OF_OBJECT)
@@ -41,11 +43,12 @@ export function historyCommand(): Command {
     .option(...SECRETS)
     .addHelpText(
       'after',
-      '\nExamples:\n  keelson history deploy/web -n shop\n  keelson history ns/shop --since 2d -o json',
+      '\nExamples:\n  keelson history deploy/web -n shop\n  keelson history ns/shop --since 2d -o json\n  keelson history cm/settings --backup-url s3://backups/prod --backup-key-file backup.key',
     );
   const print = addOutput(command);
+  const archive = addSettings(command, PAST_ARCHIVE_FLAGS);
   return command.action(async (words: string[], options: ReadOptions & { readonly limit: string }) => {
-    const { data, text } = await (await import('../past/commands.ts')).history(words, options);
+    const { data, text } = await (await import('../past/commands.ts')).history(words, { ...options, archive });
     print(data, text);
   });
 }
@@ -54,14 +57,17 @@ export function historyCommand(): Command {
 export function diffCommand(): Command {
   const command = clusterCommand('diff')
     .summary('show the objects that were created, changed or deleted since a time')
-    .description('Compares the objects at a time with those of now. It covers the resources that you may list.')
+    .description(
+      'Compares the objects at a time with those of now. It covers the resources that you may list. With --backup-url, it compares with the end of that archive, and needs no server.',
+    )
     .requiredOption('--since <TIME>', `the time to compare with: ${TIME}`)
     .option('-n, --namespace <NAME>', 'compare only this namespace (default: the whole cluster)')
     .option(...SECRETS)
     .addHelpText('after', '\nExample:\n  keelson diff --since "3m ago" -n shop');
   const print = addOutput(command);
+  const archive = addSettings(command, PAST_ARCHIVE_FLAGS);
   return command.action(async (options: ReadOptions) => {
-    const { data, text } = await (await import('../past/commands.ts')).diff(options);
+    const { data, text } = await (await import('../past/commands.ts')).diff({ ...options, archive });
     print(data, text);
   });
 }
@@ -86,7 +92,7 @@ export function undeleteCommand(exit: (code: number) => void): Command {
     .option(...CASCADE)
     .option(...RERUN)
     .option(...TOKENS)
-    .option('--list', 'list the deleted objects of --namespace, or of the whole cluster')
+    .option('--list', 'list the deleted objects of --namespace, or of the whole cluster; it can also read an archive')
     .addHelpText(
       'after',
       `
@@ -98,8 +104,10 @@ Examples:
   keelson undelete -n shop -l owner=helm,name=web    # reverses helm uninstall web -n shop`,
     );
   const print = addOutput(command);
+  const archive = addSettings(command, PAST_ARCHIVE_FLAGS);
   return command.action(async (words: string[], options: UndeleteOptions) => {
-    const { data, text, isComplete } = await (await import('../past/commands.ts')).undelete(words, options);
+    const { undelete } = await import('../past/commands.ts');
+    const { data, text, isComplete } = await undelete(words, { ...options, archive });
     print(data, text);
     if (!isComplete) exit(EXIT.failure);
   });

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
+import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
@@ -22,15 +23,23 @@ export interface DrillSettings extends DrillOptions {
 
 /** Reads and checks the flags of `keelson backup drill`. Errors: UsageError. */
 export function drillSettings(given: Given, nowMs: number): DrillSettings {
-  const flags = parseFlags(DRILL_FLAGS, withMaster(given));
+  const flags = parseFlags(DRILL_FLAGS, given);
+  return {
+    ...readerSettings(given),
+    target: restorePoint(flags.get('at'), nowMs, '--at'),
+    directory: resolve(flags.given('temp-dir') ?? scratchParent()),
+    keeps: flags.get('keep'),
+  };
+}
+
+/** Returns the archive whose objects a command reads, and what is known about their keys. Errors: UsageError. */
+export function readerSettings(given: Given): Pick<DrillSettings, 'archive' | 'timeline' | 'cluster' | 'given'> {
+  const flags = parseFlags(DRILL_FLAGS, withDefaultArchive(given));
   const cluster = flags.has('data-dir') ? readClusterSettings(flags.get('data-dir')) : undefined;
   const keyFile = flags.given('encryption-provider-config');
   return {
     archive: flags.has('data-dir') ? archiveOf(given, cluster) : requiredArchive(flags),
-    target: restorePoint(flags.get('at'), nowMs, '--at'),
     timeline: flags.get('timeline'),
-    directory: resolve(flags.given('temp-dir') ?? scratchParent()),
-    keeps: flags.get('keep'),
     cluster,
     given: {
       ...(flags.has('etcd-prefix') && { prefix: storePrefix(flags.get('etcd-prefix')) }),
@@ -52,6 +61,12 @@ export function findArchiveSource(given: Given): ClusterSettings | undefined {
   const cluster = readClusterSettings(flags.get('data-dir'));
   const isOwn = textIn(cluster?.values ?? {}, 'backup-url') === archiveOf(given, cluster).url;
   return isOwn || !flags.has('backup-url') ? cluster : undefined;
+}
+
+/** Adds this machine's master, or else the configured archive, unless a flag selects one. Errors: UsageError. */
+export function withDefaultArchive(given: Given): Given {
+  const selected = withMaster(given);
+  return selected.has('data-dir') ? selected : withConfiguredArchive(given, DRILL_FLAGS);
 }
 
 /** Adds this machine's master, if there is one and no flag selects an archive. */

@@ -1,3 +1,4 @@
+import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { requiredArchive } from '../../config/backup-command-options.ts';
 import { BACKUP_FOLLOW_FLAGS } from '../../config/backup-flags.ts';
 import { type ArchiveSettings, forWriting } from '../../config/backup-options.ts';
@@ -19,7 +20,7 @@ export interface FollowSettings {
 
 /** Errors: UsageError. */
 export function followSettings(given: Given): FollowSettings {
-  const flags = parseFlags(BACKUP_FOLLOW_FLAGS, given);
+  const flags = parseFlags(BACKUP_FOLLOW_FLAGS, withConfiguredArchive(given, BACKUP_FOLLOW_FLAGS));
   if (!flags.has('endpoints') && !process.env['ETCDCTL_ENDPOINTS'])
     throw new UsageError('--endpoints is required: the members of the cluster to back up');
   const connectionFlags = givenOf(SAVE_FLAGS, given);

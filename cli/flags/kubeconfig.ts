@@ -20,10 +20,17 @@ export interface ClusterChoice extends KubeconfigChoice {
 export function findDataDirectory(choice: ClusterChoice): MasterPaths | undefined {
   if (choice.dataDir === '') throw new UsageError('--data-dir must not be empty');
   if (choice.dataDir !== undefined) return pathsOf(resolve(choice.dataDir));
-  if (choice.kubeconfig || process.env['KUBECONFIG'] || kubeconfigPaths({}).some(existsSync)) return undefined;
+  if (hasKubeconfig(choice)) return undefined;
   const paths = pathsOf(defaultMasterDirectory());
   return existsSync(paths.record) ? paths : undefined;
 }
+
+/** Reports whether a flag, a kubeconfig or this machine's master names a cluster. */
+export const namesCluster = (choice: ClusterChoice): boolean =>
+  choice.context !== undefined || hasKubeconfig(choice) || findDataDirectory(choice) !== undefined;
+
+const hasKubeconfig = ({ kubeconfig }: ClusterChoice): boolean =>
+  Boolean(kubeconfig || process.env['KUBECONFIG']) || kubeconfigPaths({}).some(existsSync);
 
 /** Reads the selected context. Errors: UsageError. */
 export function readKubeconfig(choice: ClusterChoice): KubeContext {

@@ -1,3 +1,4 @@
+import type { PastReading } from '../../apiserver/past/read.ts';
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import { printableProse } from '../../base/printable.ts';
@@ -10,7 +11,7 @@ import { KubeClient } from '../../kube-client/client.ts';
 import { readKinds } from '../../kube-client/kinds.ts';
 import { KUBE_CLIENT_LIMITS } from '../../kube-client/limits.ts';
 import { isRecord } from '../../kube-client/objects/writers.ts';
-import { askPast } from '../../kube-client/past.ts';
+import { askPast, NO_HISTORY, type PastParameters } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { type ClusterChoice, readKubeconfig } from '../flags/kubeconfig.ts';
 import { findKind, type KindNames, parseKind, splitName } from './names.ts';
@@ -21,51 +22,88 @@ export interface ClusterOptions extends ClusterChoice {
   readonly timeline?: string;
 }
 
-/** The connection of one command. */
-export interface PastClient {
-  readonly api: KubeClient;
-  /** That of the flag, or else of the kubeconfig's context. */
-  readonly namespace: string;
-  /** Errors: StatusError. */
-  ask(operation: Parameters<typeof askPast>[1], parameters: Parameters<typeof askPast>[2]): Promise<unknown>;
-  /** Resolves `KIND/NAME` to the parameters that name the object. Errors: UsageError, StatusError. */
+/** An API server or an archive, for a command that only reads. */
+export interface PastSource {
+  /** Returns the report. Errors: StatusError, ApiError. */
+  ask(operation: PastReading['operation'], parameters: PastParameters): Promise<unknown>;
+  /** Resolves `KIND/NAME` to the parameters that name the object. Errors: UsageError; those of `ask`. */
   resolve(words: readonly string[]): Promise<Readonly<Record<string, string>>>;
 }
 
+/** The connection of one command. */
+export interface PastClient extends PastSource {
+  readonly api: KubeClient;
+  /** That of the flag, or else of the kubeconfig's context. */
+  readonly namespace: string;
+  ask(operation: Parameters<typeof askPast>[1], parameters: PastParameters): Promise<unknown>;
+}
+
+/** A resource, and whether its objects have a namespace. */
+export type ScopedKind = KindNames & { readonly namespaced: boolean };
+
+/** The steps after which a cluster of kube-apiservers has a history. */
+const ETCD_ADVICE =
+  'archive its etcd with keelson backup follow. history, diff and undelete --list then read that archive with --backup-url; undelete and revert need keelson apiserver on that etcd (docs/backup/etcd.md)';
+
 /** Runs a command against the cluster of the kubeconfig. Errors: UsageError; ExitError with the server's message. */
 export async function withCluster<T>(options: ClusterOptions, work: (client: PastClient) => Promise<T>): Promise<T> {
-  if (options.namespace === '') throw new UsageError('--namespace must not be empty');
+  checkNamespace(options.namespace);
   const timeline =
     options.timeline === undefined ? undefined : String(parseInteger(options.timeline, { min: 1 }, 'timeline'));
   const context = readKubeconfig(options);
   const api = new KubeClient(context.apiServers, context.identity);
   const namespace = options.namespace ?? context.namespace;
-  const resolve: PastClient['resolve'] = async (words) => {
-    const { kind: text, name } = splitName(words);
-    if (name === undefined) throw new UsageError(`expected KIND/NAME, such as deployment/web, not "${text}"`);
-    const kind = findKind(await readKinds(api), text) ?? findKind(await deletedKinds(api), text);
-    if (kind !== undefined)
-      return { group: kind.group, resource: kind.plural, namespace: kind.namespaced ? namespace : '', name };
-    const { name: resource, groups } = parseKind(text);
-    if (groups[0] !== undefined) return { group: groups[0], resource, namespace, name };
-    throw new UsageError(`the server has no resource type "${text}"; if its CRD was deleted, use PLURAL.GROUP/NAME`);
-  };
+  const find = async (text: string): Promise<ScopedKind | undefined> =>
+    findKind(await readKinds(api), text) ?? findKind(await deletedKinds(api), text);
   const stopNotices = reportOutage(api);
   try {
     return await work({
       api,
       namespace,
       ask: (operation, parameters) => askPast(api, operation, { ...parameters, timeline }),
-      resolve,
+      resolve: (words) => resolveObject(words, { namespace, find, place: 'the server' }),
     });
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    const message = printableProse(error.message);
-    throw error.status === 400 || error.status === 410 ? new UsageError(message) : new ExitError(EXIT.failure, message);
+    const { status, message } = error;
+    throw failureOf(status, status === NO_HISTORY ? `${message}. To get one, ${ETCD_ADVICE}` : message);
   } finally {
     stopNotices();
     api.close();
   }
+}
+
+/** An unset shell variable must not select the whole cluster. Errors: UsageError. */
+export function checkNamespace(namespace: string | undefined): void {
+  if (namespace === '') throw new UsageError('--namespace must not be empty');
+}
+
+/** Returns the error of a command whose request has failed with an HTTP status. */
+export function failureOf(status: number, text: string): Error {
+  const message = printableProse(text);
+  return status === 400 || status === 410 ? new UsageError(message) : new ExitError(EXIT.failure, message);
+}
+
+interface Resolver {
+  readonly namespace: string;
+  readonly find: (kind: string) => Promise<ScopedKind | undefined>;
+  /** The subject of a message, such as `the server`. */
+  readonly place: string;
+}
+
+/** Implements `PastSource.resolve`. Errors: UsageError; those of `find`. */
+export async function resolveObject(
+  words: readonly string[],
+  { namespace, find, place }: Resolver,
+): ReturnType<PastSource['resolve']> {
+  const { kind: text, name } = splitName(words);
+  if (name === undefined) throw new UsageError(`expected KIND/NAME, such as deployment/web, not "${text}"`);
+  const kind = await find(text);
+  if (kind !== undefined)
+    return { group: kind.group, resource: kind.plural, namespace: kind.namespaced ? namespace : '', name };
+  const { name: resource, groups } = parseKind(text);
+  if (groups[0] !== undefined) return { group: groups[0], resource, namespace, name };
+  throw new UsageError(`${place} has no resource type "${text}"; if its CRD was deleted, use PLURAL.GROUP/NAME`);
 }
 
 /** A request may take minutes, so this prints a line once no API server is ready. Returns a function that ends it. */
@@ -88,8 +126,8 @@ function reportOutage(api: KubeClient): () => void {
 }
 
 /** Returns the kinds of recently deleted CRDs, as far as the user may see them. */
-async function deletedKinds(api: KubeClient): Promise<readonly (KindNames & { readonly namespaced: boolean })[]> {
-  const kinds: (KindNames & { readonly namespaced: boolean })[] = [];
+async function deletedKinds(api: KubeClient): Promise<readonly ScopedKind[]> {
+  const kinds: ScopedKind[] = [];
   try {
     for (const { kind, group, resource, name } of ((await askPast(api, 'deleted', {})) as DeletedReport).objects) {
       if (kind !== 'CustomResourceDefinition') continue;

@@ -2,16 +2,17 @@ import { PAST_LIMITS } from '../../apiserver/past/limits.ts';
 import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../apiserver/past/reports.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
-import { type AllowOptions, allowParameter, type ClusterOptions, momentParameter, withCluster } from './client.ts';
+import { type AllowOptions, allowParameter, momentParameter, withCluster } from './client.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
+import { archiveFlagOf, type SourceOptions, withSource } from './source.ts';
 
-export interface ReadOptions extends ClusterOptions {
+export interface ReadOptions extends SourceOptions {
   readonly since?: string;
   readonly showSecrets?: boolean;
   readonly status?: boolean;
 }
 
-export interface UndeleteOptions extends ClusterOptions, AllowOptions {
+export interface UndeleteOptions extends SourceOptions, AllowOptions {
   readonly at?: string;
   readonly dryRun?: boolean;
   readonly skipExisting?: boolean;
@@ -26,7 +27,7 @@ export interface UndeleteOptions extends ClusterOptions, AllowOptions {
 export function history(words: readonly string[], options: ReadOptions & { readonly limit: string }): Promise<Output> {
   const since = momentParameter('since', options.since);
   const limit = parseInteger(options.limit, { min: 1, max: PAST_LIMITS.maxVersions - 1 }, 'limit');
-  return withCluster(options, async ({ ask, resolve }) => {
+  return withSource(options, async ({ ask, resolve }) => {
     // The changes of the oldest version that is shown come from the one before it.
     const report = (await ask('history', {
       ...(await resolve(words)),
@@ -40,7 +41,7 @@ export function history(words: readonly string[], options: ReadOptions & { reado
 
 export function diff(options: ReadOptions): Promise<Output> {
   const since = momentParameter('since', options.since);
-  return withCluster(options, async ({ ask }) =>
+  return withSource(options, async ({ ask }) =>
     diffOutput((await ask('diff', { namespace: options.namespace, since })) as DiffReport, options),
   );
 }
@@ -56,14 +57,20 @@ export async function undelete(
   const allow = allowParameter(options);
   const isNamed = words.length > 0;
   if (list && (isNamed || at !== undefined || dryRun || skipExisting || skipAdmission || allow))
-    throw new UsageError('--list takes no object, and only --namespace, --selector, --since, --until and --timeline');
+    throw new UsageError('--list takes no object, and no flag that changes what is restored');
   if (isNamed && (selection.since ?? selection.until ?? selection.labelSelector) !== undefined)
     throw new UsageError('--selector, --since and --until take no object; to restore a certain state of one, use --at');
   if (!list && !isNamed && (selection.since ?? selection.labelSelector) === undefined)
     throw new UsageError('name an object as KIND/NAME, select with --selector or --since, or list with --list');
   if (!isNamed && at !== undefined) throw new UsageError('--at needs an object; to select by time, use --since');
+  if (list) {
+    const deleted = await withSource(options, ({ ask }) => ask('deleted', selection));
+    return { ...deletedOutput(deleted as DeletedReport), isComplete: true };
+  }
+  const flag = archiveFlagOf(options);
+  if (flag !== undefined)
+    throw new UsageError(`--${flag} needs --list: only a Keelson API server brings objects back, from its own archive`);
   return withCluster(options, async ({ ask, resolve }) => {
-    if (list) return { ...deletedOutput((await ask('deleted', selection)) as DeletedReport), isComplete: true };
     const report = (await ask('undelete', {
       ...(isNamed ? await resolve(words) : selection),
       at,

@@ -4,7 +4,7 @@ import type { CommandName } from '../../config/command-names.ts';
  * The place whose owner a command becomes when root runs it.
  * - `master`: --data-dir, or else this machine's master.
  * - `installation`, `status`: the same, with the directory of `keelson up` as a later or an earlier default.
- * - `client`: the master, unless a kubeconfig selects the cluster.
+ * - `client`: the master, unless a kubeconfig selects the cluster. With a flag that selects an archive, as `reader`.
  * - `reader`: the master, unless only --backup-url selects the archive.
  * - `server`, `restore`: the data directory, which may not exist yet.
  * - `archive`: the directory of --backup-url.

@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import type { Table } from '../../config/setting.ts';
 import { SETTINGS } from '../../config/settings.ts';
 import { kubeconfigPaths } from '../../kube-client/kubeconfig.ts';
+import { PAST_ARCHIVE_FLAGS } from '../flags/past-flags.ts';
 import type { Place } from './commands.ts';
 
 const LOCAL_DIRECTORY = 'keelson-data';
@@ -27,8 +28,12 @@ export function directoryOf(command: Command, place: Place, master: () => string
     master: () => (command.name() === 'adopt' && has('check', 'export', 'revert') ? undefined : (given ?? master())),
     installation: () => given ?? [master(), LOCAL_DIRECTORY].find(existsSync),
     status: () => (given || has('endpoints') ? given : existsSync(LOCAL_DIRECTORY) ? LOCAL_DIRECTORY : master()),
-    client: () =>
-      has('kubeconfig') ? undefined : masterUnless(process.env['KUBECONFIG'] || kubeconfigPaths({}).some(existsSync)),
+    client: () => {
+      if (has(...Object.keys(PAST_ARCHIVE_FLAGS))) return masterUnless(url);
+      return has('kubeconfig')
+        ? undefined
+        : masterUnless(process.env['KUBECONFIG'] || kubeconfigPaths({}).some(existsSync));
+    },
     reader: () => masterUnless(url),
     server: () => given ?? master(),
     restore: () => (has('snapshot-file') ? undefined : masterUnless(!has('pki'))),

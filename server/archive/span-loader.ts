@@ -154,7 +154,7 @@ export class SpanLoader {
         else rows.push(row);
         freeBytes -= CHANGE_BYTES + (rows === undefined ? KEY_BYTES + key.length : 0);
       }
-      if (freeBytes < 0) throw new Error("its keys do not fit into the API server's memory; use keelson backup drill");
+      if (freeBytes < 0) throw new Error('its keys do not fit into memory; use keelson backup drill');
       await giveWay(signal);
     }
     await view.close();

@@ -57,7 +57,7 @@ export interface ReadObjects {
 
 /** Decrypts and decodes every Kubernetes object with the settings that a restored master would use. Errors: DiskError. */
 export async function readObjects(values: Pick<BackendValues, 'under'>, known: Knowledge): Promise<ReadObjects> {
-  const { stored, release, isOfMasters, settings } = await findStorage(values, known);
+  const { stored, release, isOfMasters, elsewhere } = await findStorage(values, known);
   const { objects, findings } = await checkStore(values.under, stored, decodeOnly);
   const having = (...faults: readonly Fault[]) => findings.filter(({ fault }) => fault && faults.includes(fault));
   const outages = summarize(having('unavailable'), 'cannot be checked while the KMS is unavailable');
@@ -69,7 +69,6 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
   // A dry run predicts whether the restore starts, which `findObstacle` decides.
   const isDryRun = known.master !== undefined && known.planned !== undefined;
   const unserved = findings.filter(({ problem }) => problem !== 'unreadable');
-  const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
   return {
     stored,
     release,
@@ -100,6 +99,8 @@ export async function findStorage(
     readonly isStated: boolean;
     readonly record: SettingsRecord | undefined;
     readonly settings: ClusterSettings;
+    /** The resources that other stores have, or ''. */
+    readonly elsewhere: string;
   }
 > {
   let record: SettingsRecord | undefined;
@@ -118,7 +119,8 @@ export async function findStorage(
   };
   const recorded = (await readRecordedRelease(values.under, stored.prefix)) as Release | undefined;
   const isStated = isOfMasters || recorded !== undefined;
-  return { stored, release: recorded ?? UNRECORDED_RELEASE, isStated, isOfMasters, record, settings };
+  const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
+  return { stored, release: recorded ?? UNRECORDED_RELEASE, isStated, isOfMasters, record, settings, elsewhere };
 }
 
 /** Returns one line for each reason, with the first key that it applies to. */

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { compactBytes } from '../../apiserver/registry/stored-form.ts';
 import { encodeStored } from '../../apiserver/store/served-bytes.ts';
-import type { StoreErrorCode } from '../../base/store-error.ts';
+import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
@@ -46,7 +46,10 @@ export function checkForkFlags(flags: Readonly<Record<string, unknown>>): void {
   }
 }
 
-/** Writes the objects into an empty store, and returns its revision. Errors: StoreError. */
+/**
+ * Writes the objects into an empty store, and returns its revision. The store is compacted there, so that no reader
+ * takes the load for the objects' creation, or the fork's history for a complete one. Errors: StoreError.
+ */
 export async function loadImage({ entries }: ForkImage, kv: KvClient, caPem: string): Promise<number> {
   let batch: PutRequest[] = [];
   let sizeBytes = 0;
@@ -61,7 +64,12 @@ export async function loadImage({ entries }: ForkImage, kv: KvClient, caPem: str
     batch.push({ ...EMPTY_PUT_REQUEST, key, value });
     sizeBytes += key.length + value.length;
   }
-  return write(batch, kv);
+  const revision = await write(batch, kv);
+  await persist((call) => kv.compact({ revision, physical: false }, call)).catch((error: unknown) => {
+    // An attempt that timed out has succeeded.
+    if (!(error instanceof StoreError && error.code === 'COMPACTED')) throw error;
+  });
+  return revision;
 }
 
 /**
@@ -92,8 +100,12 @@ const PASSING: readonly StoreErrorCode[] = ['NO_LEADER', 'LEADER_CHANGED', 'TIME
 
 async function write(puts: readonly PutRequest[], kv: KvClient): Promise<number> {
   const success = puts.map((requestPut) => ({ request: { case: 'requestPut', requestPut } as const }));
+  const { header } = await persist((call) => kv.txn({ compare: [], success, failure: [] }, call));
+  return header?.revision ?? 0;
+}
+
+function persist<T extends object>(attempt: (call: { readonly timeoutMs: number }) => Promise<T>): Promise<T> {
   const { batchMs: timeoutMs, retryMs: pauseMs } = FORK_LIMITS;
   const wait = { ...storeRetries(nodeClock, (code) => PASSING.includes(code)), timeoutMs, pauseMs };
-  const { header } = await waitFor(wait, () => kv.txn({ compare: [], success, failure: [] }, { timeoutMs }));
-  return header?.revision ?? 0;
+  return waitFor(wait, () => attempt({ timeoutMs }));
 }

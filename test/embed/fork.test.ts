@@ -8,6 +8,7 @@ import { sendOnce } from '../../kube-client/connections.ts';
 import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { savedFork } from '../kit/saved-fork.ts';
+import { ask } from './ask.ts';
 
 const BILLING = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'billing', namespace: 'default' } };
 
@@ -18,6 +19,15 @@ test('only the owner of a fork reaches its data, also after a member is killed',
   await writeFile(fork, savedFork([BILLING]));
   const cluster = await startCluster({ fork, faults: true });
   t.after(() => cluster.stop());
+  await t.test('its history begins with the copy', async () => {
+    const historyOf = async (name: string) =>
+      JSON.stringify(
+        await ask(cluster.kubeconfig, 'GET', `/keelson/v1/history?resource=configmaps&namespace=default&name=${name}`),
+      );
+    const begins = `the history begins at revision ${cluster.fork?.copyRevision}; a fork has no history of its source`;
+    assert.match(await historyOf('billing'), new RegExp(`"event":"existed".*${begins}`));
+    assert.match(await historyOf('deleted'), new RegExp(`not found; ${begins}`));
+  });
   const endpoints = [...cluster.etcdEndpoints, ...(await cluster.faults.etcdEndpointsOf('app'))];
   await (await cluster.faults.kill('leader')).heal();
   await cluster.faults.ready();

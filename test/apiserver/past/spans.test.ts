@@ -52,7 +52,7 @@ function pastOf(
     store: new ObjectStore(new MemoryKv(), { clock: nodeClock }),
     clock: nodeClock,
     signal: new AbortController().signal,
-    live: { ...span('live', 50, 60), clusterId: 1n },
+    live: { ...span('live', 50, 60), source: 'live', clusterId: 1n },
     archive: async () => ({ spans: async () => spans }),
     timeline,
   });
@@ -84,8 +84,20 @@ describe('the past as a sequence of spans', () => {
       [40, 59],
     ]);
     assert.equal(await statesOf(past), '55@60 -@54 -@50 15@17');
+    assert.match(past.limitations().join(), /a gap between revision 17 \(\S+17.000Z\) and revision 40 \(\S+40.000Z\)/);
     assert.equal((await past.locate({ timeMs: 45_500 })).revision, 45);
     await assert.rejects(past.locate({ revision: 30 }), /the archive has \S+17.000Z to \S+17.000Z, \S+40.000Z to/);
+  });
+
+  it('does not call a history with gaps complete', async () => {
+    const past = pastOf([
+      [1, 10],
+      [20, 30],
+      [40, 59],
+    ]);
+    await statesOf(past);
+    assert.equal(past.endText(), 'the history begins at revision 1');
+    assert.match(past.limitations().join(), /has 2 gaps between revision 10 \(\S+\) and revision 40 /);
   });
 
   it('rejects the archive of another cluster with the same id', async () => {
