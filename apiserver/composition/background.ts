@@ -16,6 +16,7 @@ import { publishAuthentication } from '../controllers/authentication-config-map.
 import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
 import { keepIdentityLease } from '../controllers/identity-lease.ts';
+import { deferToKubernetes } from '../controllers/kube-apiservers.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
@@ -62,7 +63,8 @@ export interface Background {
 
 /**
  * Starts an API server's background work: filling caches, serving CRDs, electing the server that runs the controllers,
- * creating default objects, maintaining the Service `kubernetes` and compacting the store. `signal` aborts all waiting.
+ * creating default objects, maintaining the Service `kubernetes` and compacting the store. While it defers to
+ * kube-apiservers, it only fills its caches and compacts. `signal` aborts all waiting.
  */
 export function startBackground(
   parts: BackgroundParts,
@@ -118,9 +120,8 @@ export function startBackground(
     hasLeft = true;
     return ownService.close({ staysListed: worker?.isReplaced === true });
   });
-  const service = once(() =>
-    defaults().then(() => (signal.aborted || hasLeft || !keepsEndpoint(worker) ? undefined : ownService.start())),
-  );
+  const join = once(async () => (signal.aborted || hasLeft || !keepsEndpoint(worker) ? undefined : ownService.start()));
+  const service = once(() => defaults().then(join));
   const roles = once(() => persist('reading the roles', async () => authorization.policies?.start()));
   // Create the default objects first, so that controllers process them together rather than one by one.
   const lead = async (fence: LeaderFence): Promise<() => Promise<void>> => {
@@ -137,9 +138,8 @@ export function startBackground(
     // Only masters pause, and the user of another store may lack the permission for that key.
     return settings.hasOwnMember ? operatorPause.lead(fence, run) : run({ isPaused: false });
   };
-  // Start as much as possible concurrently.
-  const start = async (): Promise<void> => {
-    await Promise.all([
+  const load = (): Promise<unknown> =>
+    Promise.all([
       roles(),
       persist('loading the node authorization graph', async () => authorization.nodes?.start()),
       persist('reading the custom resource definitions', async () => {
@@ -150,12 +150,28 @@ export function startBackground(
       }),
       persist('reading the flow schemas', async () => stops.push(await follow(parts))),
       persist('reading the API services', () => followApiServices(aggregation, storage)),
-      isPrimary(worker) && leadership.start(lead),
     ]);
+  // Start as much as possible concurrently.
+  const maintain = async (loading?: Promise<unknown>): Promise<void> => {
+    await Promise.all([loading, isPrimary(worker) && leadership.start(lead)]);
     const { hostname = settings.identity, keepsIdentityLease: isWanted } = settings;
     const keepLease = () =>
       isWanted && keepIdentityLease(servicesOf(BOOTSTRAP, services), { hostname, isWanted }, signal);
     await Promise.all([service(), isWanted && isPrimary(worker) && defaults().then(keepLease)]);
+  };
+  const waiting =
+    settings.deference &&
+    deferToKubernetes(settings.deference, { store: storage.store, clock, logger: settings.logger, persist, signal });
+  const start = async (): Promise<void> => {
+    const loading = load();
+    const turn = waiting && (await waiting);
+    if (turn === undefined) return maintain(loading);
+    await loading;
+    // Clients trust a replacement, and need its address when the last kube-apiserver has left.
+    if (settings.deference === 'while-running') await join();
+    turn.isOurs
+      .then((isOurs) => (isOurs ? maintain() : undefined))
+      .catch((error: unknown) => services.onError('taking over from kube-apiserver', error));
   };
   if (isPrimary(worker)) compact(settings, services, signal);
   const reporter = { kv, clock, identity, signal, onFailure: services.onError };
@@ -169,6 +185,7 @@ export function startBackground(
     ready: start(),
     announce: () => ownService.run(),
     publishTrust: async () => {
+      if ((await (await waiting)?.isOurs) === false) return;
       await defaults();
       await persist('publishing the CAs', () =>
         publishAuthentication(servicesOf(BOOTSTRAP, services), parts.trust.current),

@@ -16,6 +16,7 @@ import type { PackingLimits } from '../cache/packer.ts';
 import type { Extension } from '../controller-api/api-client.ts';
 import type { GuestLauncher } from '../controller-runner/process/host.ts';
 import type { SilentServers } from '../controller-runner/silent-servers.ts';
+import type { Deference } from '../controllers/kube-apiservers.ts';
 import type { Filter } from '../filters/exchange.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
@@ -65,6 +66,8 @@ export interface ServerSettings {
   readonly hostname?: string;
   /** Reports whether the server should now renew a Lease in kube-system for its host. Default: never. */
   readonly keepsIdentityLease?: (() => boolean) | undefined;
+  /** When the server leaves the cluster's own objects to kube-apiservers on its store. Default: never. */
+  readonly deference?: Deference | undefined;
   /** Owned by the caller; it is not closed with the server. */
   readonly kv: KvClient;
   /** Creates a client for each individual store server, for health checks. Defaults to checking `kv`. */

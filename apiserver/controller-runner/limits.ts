@@ -58,6 +58,9 @@ export const CONTROLLER_LIMITS = {
   apiServerLeaseRenewMs: 10_000,
   /** How long the Lease in kube-system outlives its API server. */
   identityLeaseSeconds: 3_600,
+  /** A kube-apiserver renews that Lease every 10 s. It counts as stopped after this long, which is checked this often. */
+  kubeApiserverSilenceMs: 30_000,
+  kubeApiserverCheckMs: 2_000,
   leaseAttempts: 5,
   /**
    * A server that is not the leader waits this long for the leader to create the default objects before it does so

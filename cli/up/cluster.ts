@@ -261,6 +261,8 @@ export class LocalCluster {
     const own = settings.with({
       'etcd-servers': [member, ...others].map(this.#secureUrl),
       'etcd-prefer-first': true,
+      // A restored snapshot may have the recent Lease of a kube-apiserver.
+      'beside-kube-apiserver': false,
       'etcd-cafile': storePki.ca,
       'etcd-certfile': storePki.root.cert,
       'etcd-keyfile': storePki.root.key,

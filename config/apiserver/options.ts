@@ -14,6 +14,7 @@ import { parseRuntimeConfig, type RuntimeConfig } from '../../apiserver/api/runt
 import { TokenFileError, tokenFileAuthenticator } from '../../apiserver/authn/token-file.ts';
 import type { Tuning } from '../../apiserver/composition/options.ts';
 import { API_CONTROLLERS } from '../../apiserver/controller-runner/names.ts';
+import type { Deference } from '../../apiserver/controllers/kube-apiservers.ts';
 import type { KubeletAccess } from '../../apiserver/handlers/resource-call.ts';
 import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import type { ClientTls } from '../../etcd-client/channel.ts';
@@ -89,6 +90,7 @@ export interface ApiServerSettings {
   readonly admission: PluginFlags & { readonly settings: AdmissionSettings };
   readonly serviceNetwork: ServiceNetwork;
   readonly endpoint: { readonly address: string | undefined; readonly isKept: boolean };
+  readonly deference: Deference | undefined;
   readonly maxReads: number;
   readonly maxWrites: number;
   readonly priorityAndFairness: boolean;
@@ -180,6 +182,7 @@ function readSettings(settings: Settings): ApiServerSettings {
     admission: admission(settings),
     serviceNetwork: serviceNetwork(settings),
     endpoint: endpoint(settings),
+    deference: deference(settings),
     runtimeConfig: runtimeConfig(settings),
     allowPrivileged: settings.get('allow-privileged'),
     maxReads: settings.get('max-requests-inflight'),
@@ -267,6 +270,12 @@ function serviceNetwork(settings: Settings): ServiceNetwork {
 }
 
 const RECONCILERS = ['lease', 'master-count', 'none'];
+
+function deference(settings: Settings): Deference | undefined {
+  if (settings.mode !== 'apiserver') return undefined;
+  if (settings.has('beside-kube-apiserver')) return settings.get('beside-kube-apiserver') ? 'always' : undefined;
+  return settings.has('tls-cert-file') && settings.has('client-ca-file') ? 'while-running' : 'if-found';
+}
 
 function endpoint(settings: Settings): ApiServerSettings['endpoint'] {
   const type = settings.get('endpoint-reconciler-type');

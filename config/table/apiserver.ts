@@ -63,6 +63,12 @@ const STORE = settingsSection(
       type: 'switch',
       help: 'reload --encryption-provider-config when it changes',
     }),
+    'beside-kube-apiserver': machine({
+      type: 'switch',
+      modes: ['apiserver'],
+      help: 'only serve requests, and leave the default roles, the published CAs and the controllers to Kubernetes',
+      derived: 'true if a kube-apiserver has a Lease in the store',
+    }),
     'etcd-healthcheck-timeout': machine({
       type: 'duration',
       help: 'time limit of the etcd health check',

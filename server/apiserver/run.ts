@@ -154,6 +154,7 @@ export function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     admission: settings.admission,
     serviceNetwork: settings.serviceNetwork,
     endpoint: settings.endpoint,
+    deference: settings.deference,
     runtimeConfig: settings.runtimeConfig,
     allowPrivileged: settings.allowPrivileged,
     identityHeaders: settings.frontProxy.identityHeaders,

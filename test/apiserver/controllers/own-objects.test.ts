@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { leases as leaseDefinition } from '../../../apiserver/api/coordination/lease.ts';
 import { serverIdOf } from '../../../apiserver/controllers/identity-lease.ts';
+import { encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
+import { apiServerSettings } from '../../../config/apiserver/options.ts';
+import { Settings } from '../../../config/settings.ts';
+import { EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { eventually } from '../../kit/wait.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
@@ -39,6 +44,31 @@ describe('the objects that an API server maintains', () => {
     assert.deepEqual(namesIn(body), [own, 'current', 'other']);
     assert.deepEqual(body.items[0].metadata.labels, { ...identity, 'kubernetes.io/hostname': 'test' });
     assert.ok(body.items[0].spec.holderIdentity.startsWith(`${own}_`));
+  });
+
+  it('leaves the roles to a kube-apiserver, and takes over from a stopped one only as its replacement', async (t) => {
+    const renew = (agoMs: number) => {
+      const metadata = { name: 'apiserver-kube', namespace: 'kube-system' };
+      const spec = { renewTime: new Date(Date.now() - agoMs).toISOString().replace('Z', '000Z') };
+      const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec };
+      const value = encodeEnvelope(lease, leaseDefinition.schema);
+      return kv.put({ ...EMPTY_PUT_REQUEST, key: '/registry/leases/kube-system/apiserver-kube', value });
+    };
+    const deferenceOf = (flags = {}) => apiServerSettings(Settings.of('apiserver', flags)).deference;
+    assert.deepEqual([deferenceOf(), deferenceOf({ 'beside-kube-apiserver': 'false' })], ['if-found', undefined]);
+    const role = '/apis/rbac.authorization.k8s.io/v1/clusterroles/system:discovery';
+    assert.equal((await server.send('DELETE', role)).code, 200);
+    for (const [deference, agoMs] of [
+      ['if-found', 600_000],
+      ['while-running', -600_000],
+    ] as const) {
+      await renew(agoMs);
+      const beside = await startWholeServer({ kv, deference });
+      t.after(() => beside.close());
+      assert.equal((await beside.send('GET', role)).code, 404, deference);
+    }
+    await renew(60_000);
+    await reaches(role, 200);
   });
 
   it("restores a Service's IPAddress without waiting for the periodic repair", async () => {

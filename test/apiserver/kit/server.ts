@@ -50,6 +50,7 @@ export async function startWholeServer(
       | 'monitorsQuorum'
       | 'hasOwnMember'
       | 'keepsIdentityLease'
+      | 'deference'
       | 'storeClock'
       | 'runtimeConfig'
       | 'kv'
@@ -127,6 +128,7 @@ export async function startWholeServer(
     monitorsQuorum: wanted.monitorsQuorum ?? false,
     hasOwnMember: wanted.hasOwnMember ?? false,
     keepsIdentityLease: wanted.keepsIdentityLease,
+    deference: wanted.deference,
     storeClock: wanted.storeClock ?? machineClock,
   });
   if (wanted.waitsUntilReady !== false) await server.ready;

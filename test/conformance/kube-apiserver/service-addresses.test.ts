@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson } from '../../kit/etcd.ts';
 import type { Running } from '../../kit/process.ts';
+import { eventually } from '../../kit/wait.ts';
 import { KUBE_APISERVER, type KubeApi, type KubeApiserver, startKeelsonApiserver, startKubeApiserver } from './kit.ts';
 
 /**
@@ -21,10 +22,26 @@ describe('Services of two API servers', { skip: KUBE_APISERVER === undefined, co
   let keelson: Running;
   let api: KubeApi;
 
+  let original: unknown;
+  /** Returns the roles and the CAs, and the holders of the API servers' Leases. */
+  const maintained = async (): Promise<unknown> => {
+    const list = async (path: string) => (await kube.api.call('GET', path)).body.items ?? [];
+    const name = 'fieldSelector=metadata.name%3Dextension-apiserver-authentication';
+    const published = await list(`/api/v1/namespaces/kube-system/configmaps?${name}`);
+    const holders = await eventually('kube-apiserver has its Lease', async () => {
+      const leases = await list('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases');
+      return JSON.stringify(leases).match(/"holderIdentity":"[^"]*"/g) ?? undefined;
+    });
+    const roles = ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings'];
+    const policy = await Promise.all(roles.map((plural) => list(`/apis/rbac.authorization.k8s.io/v1/${plural}`)));
+    return { published, policy, holders };
+  };
+
   before(async () => {
     folder = await temporaryFolder();
     store = await startKeelson(join(folder.path, 'store'), 1);
     kube = await startKubeApiserver(join(folder.path, 'kube'), store.clientUrls, [RANGES]);
+    original = await maintained();
     ({ api, process: keelson } = await startKeelsonApiserver(join(folder.path, 'keelson'), store.clientUrls, [RANGES]));
   });
   after(async () => {
@@ -60,5 +77,9 @@ describe('Services of two API servers', { skip: KUBE_APISERVER === undefined, co
         ['10.96.0.1'],
       );
     }
+  });
+
+  test("leave kube-apiserver's roles, CAs and Lease as they were", async () => {
+    assert.deepEqual(await maintained(), original);
   });
 });
