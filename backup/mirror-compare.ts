@@ -7,6 +7,8 @@ import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, type RangeRequest }
 import type { Machine } from '../storage/machine/machine.ts';
 import { MIRROR_LIMITS } from './limits.ts';
 
+const ALL_KEYS = { key: '\0', rangeEnd: '\0' };
+
 /**
  * Compares every key of a copy, which must not change meanwhile, with the store at the copy's revision. Returns the
  * reason why the copy cannot continue, if there is one. Neither the cluster id nor the revision reveals a restore from
@@ -55,20 +57,20 @@ interface Page {
 }
 
 /** Yields a store's current keys in pages whose ranges cover all possible keys. */
-export async function* pagesOf(store: LocalStore): AsyncGenerator<Page, void> {
-  for (let key = '\0'; ; ) {
-    const { kvs: encoded, more, revision } = await store.range(pageFrom(store.machine, key));
+export async function* pagesOf(store: LocalStore, range = ALL_KEYS): AsyncGenerator<Page, void> {
+  for (let { key } = range; ; ) {
+    const { kvs: encoded, more, revision } = await store.range(pageFrom(store.machine, { ...range, key }));
     const kvs = encoded.map((bytes) => decodeKeyValue(bytes));
-    const rangeEnd = more ? `${kvs.at(-1)?.key}\0` : '\0';
+    const rangeEnd = more ? `${kvs.at(-1)?.key}\0` : range.rangeEnd;
     yield { key, rangeEnd, revision, kvs };
     if (!more) return;
     key = rangeEnd;
   }
 }
 
-function pageFrom(machine: Machine, key: string): RangeRequest {
+function pageFrom(machine: Machine, range: typeof ALL_KEYS): RangeRequest {
   for (let limit: number = MIRROR_LIMITS.pageKeys; ; limit = Math.floor(limit / 2)) {
-    const requestRange = { ...EMPTY_RANGE_REQUEST, key, rangeEnd: '\0', limit };
+    const requestRange = { ...EMPTY_RANGE_REQUEST, ...range, limit };
     const bytes = machine.responseBytes({ request: { case: 'requestRange', requestRange } });
     if (limit === 1 || bytes <= MIRROR_LIMITS.pageBytes) return requestRange;
   }

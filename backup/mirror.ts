@@ -72,7 +72,7 @@ export class Mirror {
         await this.#follow();
       } catch (error) {
         if (signal.aborted) break;
-        source.fail(error);
+        source.health.fail(error);
         if (error instanceof OutOfStep) return error.message;
         await sleep(this.#clock, MIRROR_LIMITS.retryMs, signal);
       }
@@ -136,7 +136,7 @@ export class Mirror {
       if (before.atMs - moved.atMs > MIRROR_LIMITS.silenceMs) throw new Error('the watch has stalled');
       const now = { revision, atMs: before.atMs };
       const reached = [now, goal].find((each) => each !== undefined && each.revision <= this.#member.machine.revision);
-      if (reached !== undefined) source.confirm(reached.atMs);
+      if (reached !== undefined) source.health.confirm(reached.atMs);
       if (reached !== undefined || goal === undefined) goal = now;
       if (await this.#options.hasOtherAuth?.()) throw new OutOfStep('its users or roles have changed');
       await sleep(this.#clock, MIRROR_LIMITS.probeMs, signal);

@@ -36,17 +36,31 @@ export const BACKUP_REPAIR_FLAGS = {
   'dry-run': { ...DRY_RUN['dry-run'], help: 'only show the histories' },
 } as const;
 
+/** The flags of `keelson backup follow` for a Kubernetes cluster. */
+export const RECORDING_FLAGS = {
+  kubeconfig: { type: 'file', help: 'record the Kubernetes cluster of this kubeconfig; it is only read' },
+  context: { type: 'text', value: 'NAME', help: 'context of the kubeconfig (default: its current context)' },
+  'omit-namespaces': { type: 'list', value: 'NAMES', help: 'do not record the objects in these namespaces' },
+  'omit-resources': {
+    type: 'list',
+    value: 'NAMES',
+    help: 'do not record these resources, such as pods or *.cilium.io',
+  },
+  'omit-secret-values': { type: 'switch', help: "record Secrets and Helm's releases without their values" },
+} as const;
+
 export const BACKUP_FOLLOW_FLAGS = {
   ...ARCHIVE_SETTINGS,
   ...ARCHIVE_ENCRYPTION,
-  endpoints: { type: 'list', value: 'URLS', help: 'members of the etcd cluster to back up' },
+  ...RECORDING_FLAGS,
+  endpoints: { type: 'list', value: 'URLS', help: 'back up the etcd cluster with these members' },
   ...CREDENTIAL_FLAGS,
-  'data-dir': { type: 'directory', help: 'where a copy of the store is kept', default: './keelson-follow' },
+  'data-dir': { type: 'directory', help: 'where a copy of the cluster is kept', default: './keelson-follow' },
   'listen-metrics-urls': { type: 'urls', help: 'http URLs that serve /metrics and /health' },
   'after-timeline': {
     type: 'integer',
     min: 1,
-    help: 'accept a store that shares no history with the archive, if this is its newest timeline',
+    help: 'accept a cluster that shares no history with the archive, if this is its newest timeline',
   },
 } as const;
 

@@ -27,8 +27,8 @@ export interface HttpRequest {
   readonly signal?: AbortSignal | undefined;
   /** Called with each line of a response with status 200, whose `text` is then empty. */
   readonly onLine?: (line: string) => void;
-  /** Called with the connection when the response begins. */
-  readonly onResponse?: (socket: Socket) => void;
+  /** Called with the connection and the status when the response begins. */
+  readonly onResponse?: (socket: Socket, status: number) => void;
 }
 
 /** A whole response, with any status. */
@@ -47,8 +47,9 @@ export class NoResponse extends Error {
   readonly code: string;
   /** Whether the server may have received the request. */
   readonly wasSent: boolean;
-  constructor({ message, code = '' }: { readonly message: string; readonly code?: string }, wasSent: boolean) {
-    super(message || code);
+  constructor(cause: { readonly message: string; readonly code?: string }, wasSent: boolean) {
+    const { message, code = '' } = cause;
+    super(message || code, { cause });
     this.code = code;
     this.wasSent = wasSent;
   }
@@ -143,7 +144,7 @@ async function readResponse(response: IncomingMessage, request: HttpRequest): Pr
   const { maxBytes = KUBE_CLIENT_LIMITS.maxResponseBytes, onLine, onResponse } = request;
   const { statusCode: status = 0, headers, socket } = response;
   const head = { status, headers, localAddress: socket.localAddress ?? '' };
-  onResponse?.(socket);
+  onResponse?.(socket, status);
   if (onLine === undefined || status !== 200) return { ...head, text: (await readBody(response, maxBytes)).toString() };
   let rest = '';
   for await (const piece of response.setEncoding('utf8') as AsyncIterable<string>) {

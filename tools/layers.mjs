@@ -162,7 +162,7 @@ const OPEN_TO_WORKLOADS = ['controller-api/', 'api/', 'scheme/', 'selectors/', '
 const SERVER_LEVELS = [
   ['process', 'nodes', 'components.ts'],
   ['archive', 'controllers', 'start.ts'],
-  ['host', 'apiserver'],
+  ['host', 'apiserver', 'recording'],
   ['master/state', 'membership', 'kubeadm', 'check'],
   ['master/rollout', 'master/reconciler', 'archiver', 'balance', 'store-defaults.ts'],
   ['member'],

@@ -124,14 +124,19 @@ export async function restoreInto(plan: Plan, base: Base, options: RestoreOption
   const leases = last.filter(({ space }) => space === 'lease').length;
   last.push({ op: 'put', space: 'meta', key: ORIGIN_ROW, value: utf8Bytes(plan.listing.timeline.id) });
   if (raiseTo !== undefined) {
-    // A row without a value records a raise of the revision. The new one replaces all earlier ones.
+    // The new raise replaces all earlier ones.
     for (const key of replay.state.raises) last.push({ op: 'delete', space: 'revision', key });
-    last.push({ op: 'put', space: 'revision', key: encodeRevisionKey(raiseTo, 0, false), value: EMPTY_BYTES });
-    last.push(compactRow(raiseTo));
+    last.push(...raiseRows(raiseTo));
   }
   await backend.write(last, { sync: true });
   return { point: replay.mark, keys, leases };
 }
+
+/** Returns the rows with which a store starts at a revision. A row without a value records that raise. */
+export const raiseRows = (revision: number): readonly BackendOp[] => [
+  { op: 'put', space: 'revision', key: encodeRevisionKey(revision, 0, false), value: EMPTY_BYTES },
+  compactRow(revision),
+];
 
 /** Estimates the number of bytes that a restore from `base` reads. */
 export function bytesToRead(plan: Plan, base: Base): number {

@@ -4,26 +4,22 @@ import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Archive, ORIGIN_ROW } from '../../backup/archive.ts';
 import { headOf } from '../../backup/chains.ts';
-import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { copyName, findParent } from '../../backup/mirror-lineage.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import { storeOf } from '../../member/clients/planned-reads.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { type Member, startMember } from '../../member/member.ts';
-import type { MemberIo } from '../../member/member-io.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
+import { copyConfig, copyIo } from '../../server/archive/copy-member.ts';
 import { replaySpace } from '../../server/archive/replay-space.ts';
-import { restoreIo } from '../../server/archive/snapshot-restore.ts';
 import type { Logger } from '../../server/process/log.ts';
-import type { FollowSettings } from '../flags/follow-options.ts';
+import type { FollowStoreSettings } from '../flags/follow-options.ts';
 import { saveSnapshot } from '../run/snapshot-save.ts';
 
 /** The store to copy, and the archive that the copy is for. */
 export interface CopyOptions {
-  readonly settings: FollowSettings;
+  readonly settings: FollowStoreSettings;
   readonly archive: Archive;
   readonly clusterId: bigint;
   readonly logger: Logger;
@@ -41,7 +37,7 @@ export interface Copy {
  */
 export async function openCopy(options: CopyOptions): Promise<Copy> {
   const { settings, archive, clusterId, logger } = options;
-  const config = configOf(join(settings.dataDir, `followed-${clusterId.toString(16)}`));
+  const config = copyConfig(join(settings.dataDir, `followed-${clusterId.toString(16)}`));
   if (existsSync(join(config.dataDir, 'wal'))) {
     // Read before the start: an archiver must attach before the member applies an entry, or the log has a gap.
     const newest = (await archive.timelines()).at(-1);
@@ -98,25 +94,4 @@ async function discardOtherCopies(own: string): Promise<void> {
     const path = join(dirname(own), name);
     if (/^followed-[\da-f]+$/.test(name) && path !== own) await rm(path, { recursive: true });
   }
-}
-
-const copyIo = (): MemberIo => ({ ...restoreIo(), soon: (run: () => void) => void setImmediate(run) });
-
-/** The copy is a cluster of one member that listens nowhere. */
-function configOf(dataDir: string): MemberConfig {
-  const peerUrls = ['http://localhost:0'];
-  return {
-    name: 'copy',
-    dataDir,
-    listenPeerAddresses: [],
-    advertisePeerUrls: peerUrls,
-    advertiseClientUrls: [],
-    initialCluster: [{ name: 'copy', peerUrls }],
-    initialClusterState: 'new',
-    initialClusterToken: 'copy',
-    serverVersion: ETCD_SERVER_VERSION,
-    keepsExpiredLeases: true,
-    autoCompaction: { mode: 'periodic', retentionMs: MIRROR_LIMITS.historyMs },
-    limits: { maxRequestBytes: MEMBER_LIMITS.greatestRequestBytes },
-  };
 }

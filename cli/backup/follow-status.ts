@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
-import type { MirrorSource } from '../../backup/mirror-source.ts';
+import type { SourceHealth } from '../../backup/source-health.ts';
 import type { Archiver } from '../../backup/write/archiver.ts';
 import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
@@ -11,14 +11,16 @@ import { addressesOf, assertCanListen } from '../../server/process/preflight.ts'
 
 /** The parts of `keelson backup follow` that have a status. There is no archiver while a copy is being made. */
 export interface FollowParts {
-  readonly source: MirrorSource;
+  readonly source: SourceHealth;
   archiver: Archiver | undefined;
+  /** Set while a Kubernetes cluster is recorded. */
+  recorder?: { readonly failure: string | undefined } | undefined;
 }
 
 /** The metric that `keelson backup follow` adds to the archiver's. */
 export const SOURCE_METRIC = {
   name: `${METRIC_PREFIX}source_reachable`,
-  help: 'Whether the followed store answered the last linearizable request.',
+  help: 'Whether the followed store or cluster answered the last linearizable request.',
   type: 'gauge',
 } as const;
 
@@ -46,10 +48,11 @@ export const NO_ARCHIVER: ArchiverStatus = {
 
 /** Returns the reason why the backup is unhealthy, if it is. */
 export function problemOf(parts: FollowParts): string | undefined {
-  const { source, archiver } = parts;
+  const { source, archiver, recorder } = parts;
   const { isConflict, revision, lagMs } = statusOf(parts);
-  if (source.failure !== undefined) return `cannot follow the store: ${source.failure}`;
+  if (source.failure !== undefined) return `cannot follow ${source.name}: ${source.failure}`;
   if (archiver?.failure !== undefined) return `cannot use the archive: ${archiver.failure}`;
+  if (recorder?.failure !== undefined) return `cannot record ${recorder.failure}`;
   if (isConflict) return 'another process has started a later timeline in this archive';
   if (revision === 0) return 'the copy is not in the archive yet';
   return lagMs > MIRROR_LIMITS.healthyLagMs ? `the archive is ${Math.round(lagMs / 1000)} s behind` : undefined;
@@ -87,8 +90,8 @@ function metricsOf(parts: FollowParts): string {
 }
 
 /** Returns the archiver's status, with the failures and the lag of the copy included. */
-function statusOf({ source, archiver }: FollowParts): ArchiverStatus {
+function statusOf({ source, archiver, recorder }: FollowParts): ArchiverStatus {
   const status = archiver?.status() ?? NO_ARCHIVER;
-  const isFailing = status.isFailing || source.failure !== undefined;
+  const isFailing = status.isFailing || (source.failure ?? recorder?.failure) !== undefined;
   return { ...status, isFailing, lagMs: Math.max(status.lagMs, source.lagMs) };
 }

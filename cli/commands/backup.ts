@@ -153,14 +153,14 @@ export function backupCommand(exit: (code: number) => void): Command {
 
 function followCommand(exit: (code: number) => void): Command {
   const command = leafCommand('backup follow')
-    .summary('back up a real etcd continuously, by a watch')
+    .summary('back up any Kubernetes cluster or etcd continuously')
     .description(
-      'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. It compares its copy with the store before it continues, and starts a new timeline after a rollback, a restore, or a change of users or roles. Members of Keelson take --backup-url instead.',
+      'Writes the archive of continuous backup until it is stopped. With --kubeconfig, it lists and watches every resource of a Kubernetes cluster, and writes nothing to it. With --endpoints, it copies any etcd v3 cluster. If the cluster goes back to an earlier state, it starts a new timeline. Members of Keelson take --backup-url instead.',
     );
   const given = addSettings(command, BACKUP_FOLLOW_FLAGS);
   command.addHelpText(
     'after',
-    '\nExample:\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd \\\n    --backup-key-file backup.key',
+    '\nExamples:\n  keelson backup follow --kubeconfig prod.yaml --backup-url s3://backups/prod \\\n    --backup-key-file backup.key\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd \\\n    --backup-key-file backup.key',
   );
   return command.allowExcessArguments(false).action(async () => {
     const { followSettings } = await import('../flags/follow-options.ts');

@@ -1,34 +1,75 @@
 import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { requiredArchive } from '../../config/backup-command-options.ts';
-import { BACKUP_FOLLOW_FLAGS } from '../../config/backup-flags.ts';
+import { BACKUP_FOLLOW_FLAGS, RECORDING_FLAGS } from '../../config/backup-flags.ts';
 import { type ArchiveSettings, forWriting } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
 import { givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { invalidValue, UsageError } from '../../config/usage-error.ts';
-import { parseFlags } from '../../config/values.ts';
+import { type Flags, parseFlags } from '../../config/values.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import type { KubeContext } from '../../kube-client/kubeconfig.ts';
+import type { Omissions } from '../../server/recording/format.ts';
+import { readKubeconfig } from './kubeconfig.ts';
 import { statusSettings } from './status-options.ts';
 
-export interface FollowSettings {
+interface CommonSettings {
   readonly archive: ArchiveSettings;
-  readonly connection: KvClientOptions;
   readonly dataDir: string;
   readonly metricsUrls: readonly string[];
   readonly afterTimeline: number | undefined;
 }
 
+export interface FollowStoreSettings extends CommonSettings {
+  readonly connection: KvClientOptions;
+}
+
+export interface FollowClusterSettings extends CommonSettings {
+  readonly context: KubeContext;
+  readonly omissions: Omissions;
+}
+
+export type FollowSettings = FollowStoreSettings | FollowClusterSettings;
+
+type FollowFlags = Flags<typeof BACKUP_FOLLOW_FLAGS>;
+
 /** Errors: UsageError. */
 export function followSettings(given: Given): FollowSettings {
   const flags = parseFlags(BACKUP_FOLLOW_FLAGS, withConfiguredArchive(given, BACKUP_FOLLOW_FLAGS));
-  if (!flags.has('endpoints') && !process.env['ETCDCTL_ENDPOINTS'])
-    throw new UsageError('--endpoints is required: the members of the cluster to back up');
-  const connectionFlags = givenOf(SAVE_FLAGS, given);
-  const { connection } = statusSettings(connectionFlags, process.env);
+  const source = flags.has('kubeconfig') || flags.has('context') ? clusterOf(flags, given) : storeOf(flags, given);
   const metricsUrls = flags.get('listen-metrics-urls');
   const secure = metricsUrls.find((url) => !url.startsWith('http://'));
   if (secure !== undefined) throw invalidValue('listen-metrics-urls', secure, 'only http is supported');
   const dataDir = flags.get('data-dir');
   const afterTimeline = flags.get('after-timeline');
-  return { archive: forWriting(requiredArchive(flags), flags), connection, dataDir, metricsUrls, afterTimeline };
+  return { archive: forWriting(requiredArchive(flags), flags), ...source, dataDir, metricsUrls, afterTimeline };
+}
+
+function storeOf(flags: FollowFlags, given: Given): Pick<FollowStoreSettings, 'connection'> {
+  const [idle] = givenOf(RECORDING_FLAGS, given).keys();
+  if (idle !== undefined) throw new UsageError(`--${idle} needs --kubeconfig`);
+  if (!flags.has('endpoints') && !process.env['ETCDCTL_ENDPOINTS'])
+    throw new UsageError('--kubeconfig or --endpoints is required: the Kubernetes cluster or the etcd to back up');
+  return { connection: statusSettings(givenOf(SAVE_FLAGS, given), process.env).connection };
+}
+
+function clusterOf(flags: FollowFlags, given: Given): Pick<FollowClusterSettings, 'context' | 'omissions'> {
+  const [idle] = givenOf(SAVE_FLAGS, given).keys();
+  if (idle !== undefined) throw new UsageError(`--${idle} is for an etcd, and does not apply to a kubeconfig`);
+  // An unset variable in a script must not select whatever cluster kubectl uses.
+  const empty = (['kubeconfig', 'context'] as const).find((name) => given.get(name) === '');
+  if (empty !== undefined) throw new UsageError(`--${empty} must not be empty`);
+  const namesIn = (texts: readonly string[]): readonly string[] =>
+    [...new Set(texts.map((text) => text.trim().toLowerCase()))].filter((text) => text !== '').sort();
+  const namespaces = namesIn(flags.get('omit-namespaces'));
+  const invalid = namespaces.find((name) => !/^[a-z\d-]+$/.test(name));
+  if (invalid !== undefined) throw invalidValue('omit-namespaces', invalid, 'expected the name of a namespace');
+  return {
+    context: readKubeconfig({ kubeconfig: flags.get('kubeconfig'), context: flags.get('context') }),
+    omissions: {
+      namespaces,
+      resources: namesIn(flags.get('omit-resources')),
+      secretValues: flags.get('omit-secret-values'),
+    },
+  };
 }

@@ -3,6 +3,7 @@ import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { JsonObject } from '../../apiserver/scheme/json.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { findKind } from '../../kube-client/kind-names.ts';
 import { searchOf } from '../../kube-client/past.ts';
 import { withArchive } from '../../server/archive/open.ts';
 import { printProgress, whileWaiting } from '../../server/archive/progress.ts';
@@ -10,7 +11,6 @@ import { type ArchiveReader, openArchiveReader } from '../../server/backup/past.
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { readerSettings } from '../flags/drill-options.ts';
 import { checkNamespace, failureOf, type PastSource, resolveObject, type ScopedKind } from './client.ts';
-import { findKind } from './names.ts';
 
 export interface ArchiveChoice {
   /** The namespace of a named object. Default: `default`. */

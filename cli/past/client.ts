@@ -8,13 +8,14 @@ import { parseInteger } from '../../config/value-types.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { every } from '../../io/timers.ts';
 import { KubeClient } from '../../kube-client/client.ts';
+import { findKind, type KindNames, parseKind } from '../../kube-client/kind-names.ts';
 import { readKinds } from '../../kube-client/kinds.ts';
 import { KUBE_CLIENT_LIMITS } from '../../kube-client/limits.ts';
 import { isRecord } from '../../kube-client/objects/writers.ts';
 import { askPast, NO_HISTORY, type PastParameters } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { type ClusterChoice, readKubeconfig } from '../flags/kubeconfig.ts';
-import { findKind, type KindNames, parseKind, splitName } from './names.ts';
+import { splitName } from './names.ts';
 
 /** The options that `history`, `diff`, `undelete` and `revert` share. */
 export interface ClusterOptions extends ClusterChoice {
@@ -42,8 +43,8 @@ export interface PastClient extends PastSource {
 export type ScopedKind = KindNames & { readonly namespaced: boolean };
 
 /** The steps after which a cluster of kube-apiservers has a history. */
-const ETCD_ADVICE =
-  'archive its etcd with keelson backup follow. history, diff and undelete --list then read that archive with --backup-url; undelete and revert need keelson apiserver on that etcd (docs/backup/etcd.md)';
+const HISTORY_ADVICE =
+  'record the cluster with keelson backup follow --kubeconfig. history, diff and undelete --list then read that archive with --backup-url (docs/backup/any-cluster.md); undelete and revert need keelson apiserver on its etcd (docs/backup/etcd.md)';
 
 /** Runs a command against the cluster of the kubeconfig. Errors: UsageError; ExitError with the server's message. */
 export async function withCluster<T>(options: ClusterOptions, work: (client: PastClient) => Promise<T>): Promise<T> {
@@ -66,7 +67,7 @@ export async function withCluster<T>(options: ClusterOptions, work: (client: Pas
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const { status, message } = error;
-    throw failureOf(status, status === NO_HISTORY ? `${message}. To get one, ${ETCD_ADVICE}` : message);
+    throw failureOf(status, status === NO_HISTORY ? `${message}. To get one, ${HISTORY_ADVICE}` : message);
   } finally {
     stopNotices();
     api.close();

@@ -22,6 +22,7 @@ import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import type { Flags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { findKind } from '../../kube-client/kind-names.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { whileWaiting } from '../../server/archive/progress.ts';
 import { type CurrentValues, currentValues } from '../../storage/etcd-file/current-values.ts';
@@ -29,7 +30,7 @@ import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
 import { storedDataOf } from '../flags/stored-data.ts';
 import { columns } from '../run/columns.ts';
-import { findKind, splitName } from './names.ts';
+import { splitName } from './names.ts';
 
 export interface InspectOptions {
   readonly namespace?: string;

@@ -68,8 +68,7 @@ export function withoutDamage(files: Map<string, Uint8Array>, paths: MasterPaths
 /** Returns the layout of archived files, or undefined if there are none. */
 export function layoutOf(files: Files): CertDirectory['layout'] | undefined {
   const [first] = files.keys();
-  if (first === undefined) return undefined;
-  return first.startsWith('master/') ? 'master' : 'server';
+  return (['master', 'server'] as const).find((layout) => first?.startsWith(`${layout}/`));
 }
 
 /** Returns why no master can be restored from an archive whose files have this layout, if that is so. */

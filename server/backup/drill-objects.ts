@@ -19,6 +19,8 @@ import { MASTERS_PREFIX } from '../master/state/records.ts';
 import type { SettingsRecord } from '../master/state/settings/record.ts';
 import { SETTINGS_RECORD } from '../master/state/settings/record.ts';
 import { type ClusterSettings, textIn } from '../master/state/settings/values.ts';
+import { type Recording, readRecording, transformerOf } from '../recording/format.ts';
+import { describeLacks } from '../recording/notes.ts';
 import { readRecordedRelease } from '../store-defaults.ts';
 
 /** A report lists this many different reasons. */
@@ -57,7 +59,7 @@ export interface ReadObjects {
 
 /** Decrypts and decodes every Kubernetes object with the settings that a restored master would use. Errors: DiskError. */
 export async function readObjects(values: Pick<BackendValues, 'under'>, known: Knowledge): Promise<ReadObjects> {
-  const { stored, release, isOfMasters, elsewhere } = await findStorage(values, known);
+  const { stored, release, isOfMasters, recording, elsewhere } = await findStorage(values, known);
   const { objects, findings } = await checkStore(values.under, stored, decodeOnly);
   const having = (...faults: readonly Fault[]) => findings.filter(({ fault }) => fault && faults.includes(fault));
   const outages = summarize(having('unavailable'), 'cannot be checked while the KMS is unavailable');
@@ -85,6 +87,7 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
         : []),
       ...summarize(unserved, 'would not be served'),
       ...(elsewhere === '' ? [] : [`other stores have ${elsewhere}: drill their archives too`]),
+      ...(recording === undefined ? [] : describeLacks(recording, { sinceMs: Number.POSITIVE_INFINITY })),
     ],
   };
 }
@@ -98,6 +101,8 @@ export async function findStorage(
     /** Whether the release is known. Otherwise, the store may be one of Kubernetes. */
     readonly isStated: boolean;
     readonly record: SettingsRecord | undefined;
+    /** Set if the objects were recorded through the Kubernetes API. */
+    readonly recording: Recording | undefined;
     readonly settings: ClusterSettings;
     /** The resources that other stores have, or ''. */
     readonly elsewhere: string;
@@ -113,14 +118,25 @@ export async function findStorage(
   const kept = copy?.settings ?? (files.size === 0 ? cluster : undefined) ?? initialSettings(copy?.shared ?? {});
   const evidence = combine([{ sealKeys: [textOf(files, 'master/seal.key')] }]);
   const settings = findSettings(record, { local: kept, evidence }).point;
+  const recording = await readRecording(values.under);
+  const ofRecording = recording && transformerOf(files);
   const stored = {
     prefix: given?.prefix ?? storePrefix(textIn((planned ?? settings).values, 'etcd-prefix') || '/registry'),
-    transformerOf: given?.transformerOf ?? transformersOf(planned ?? settings),
+    transformerOf: ofRecording ? () => ofRecording : (given?.transformerOf ?? transformersOf(planned ?? settings)),
   };
   const recorded = (await readRecordedRelease(values.under, stored.prefix)) as Release | undefined;
   const isStated = isOfMasters || recorded !== undefined;
   const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
-  return { stored, release: recorded ?? UNRECORDED_RELEASE, isStated, isOfMasters, record, settings, elsewhere };
+  return {
+    stored,
+    release: recorded ?? UNRECORDED_RELEASE,
+    isStated,
+    isOfMasters,
+    record,
+    recording,
+    settings,
+    elsewhere,
+  };
 }
 
 /** Returns one line for each reason, with the first key that it applies to. */

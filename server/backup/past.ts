@@ -1,6 +1,7 @@
 import { Access } from '../../apiserver/past/access.ts';
 import { PAST_LIMITS } from '../../apiserver/past/limits.ts';
 import { PastObjects } from '../../apiserver/past/objects.ts';
+import { momentOf } from '../../apiserver/past/parameters.ts';
 import { Past, type PastParts } from '../../apiserver/past/past.ts';
 import type { PastQuery } from '../../apiserver/past/query.ts';
 import { type PastReading, readPast, withNotes } from '../../apiserver/past/read.ts';
@@ -19,6 +20,8 @@ import { UsageError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { lineageOf, listSpans } from '../archive/past.ts';
+import { FIRST_REVISION, type Recording } from '../recording/format.ts';
+import { describeLacks } from '../recording/notes.ts';
 import { findStorage, type OutsideKnowledge } from './drill-objects.ts';
 
 /** Whoever can open an archive can read all of it. */
@@ -35,6 +38,7 @@ export interface ReaderOptions extends OutsideKnowledge {
 interface ReaderParts {
   readonly last: LastSpan;
   readonly stored: CheckOptions;
+  readonly recording: Recording | undefined;
   readonly signal: AbortSignal;
   /** What the spans lack, whatever is asked. */
   readonly notes: readonly string[];
@@ -60,11 +64,11 @@ export async function openArchiveReader(archive: Archive, options: ReaderOptions
   const last: LastSpan = { ...(await newest.open(signal)), source: 'archive', toMs: newest.toMs, all };
   const under = (prefix: string): AsyncIterable<KeyValue> => lastValues(last, prefix);
   const files = await newestFiles(archive, timeline);
-  const { stored, elsewhere } = await findStorage({ under }, { ...options, files });
+  const { stored, recording, elsewhere } = await findStorage({ under }, { ...options, files });
   if ((await firstOf(under(`${stored.prefix}/`))) === undefined)
     throw new UsageError(`the archive has no Kubernetes objects under ${stored.prefix}; check --etcd-prefix`);
   const notes = [...unread, ...(elsewhere === '' ? [] : [`other stores and their archives have ${elsewhere}`])];
-  return new ArchiveReader({ last, stored, signal, notes });
+  return new ArchiveReader({ last, stored, recording, signal, notes });
 }
 
 async function* lastValues(span: LastSpan, prefix: string): AsyncGenerator<KeyValue> {
@@ -96,8 +100,21 @@ export class ArchiveReader {
     return withNotes(readPast(query, { ...reading, parameters }), () => [
       ...[...this.#undecrypted].map(([resource, advice]) => `to decrypt ${resource}, ${advice}`),
       ...query.past.limitations(),
+      ...this.#describeRecording(reading),
       ...this.#parts.notes,
     ]);
+  }
+
+  #describeRecording({ operation, named, parameters }: PastReading): readonly string[] {
+    const { recording, last } = this.#parts;
+    if (recording === undefined) return [];
+    const since = momentOf(parameters, 'since');
+    const resource = operation === 'history' ? resourceText(named) : undefined;
+    if (since === undefined || 'timeMs' in since) return describeLacks(recording, { sinceMs: since?.timeMs, resource });
+    if (since.revision < FIRST_REVISION)
+      return ["the revisions of a recording are not the cluster's resourceVersions: give a time"];
+    const sinceMs = last.all.findLast(({ from }) => from <= since.revision)?.fromMs;
+    return describeLacks(recording, { sinceMs, resource });
   }
 
   /** Yields the resources of each span, newest first, as far as a quick search gets. Errors: ApiError. */

@@ -37,6 +37,7 @@ import { describeTrial, rejectStart } from '../master/recovery/losses.ts';
 import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
+import { isRecorded, NOT_A_STORE } from '../recording/format.ts';
 import { pointData, type Report } from './reports.ts';
 
 /** Fills a backend with the restored state. */
@@ -53,6 +54,7 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
   const { target, snapshotFile } = settings;
   const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline), host);
   const { timeline } = plan.listing;
+  if (isRecorded(timeline)) throw new UsageError(NOT_A_STORE);
   const files = await newestFiles(archive, timeline, ({ message }) =>
     warn(`${message}; using earlier certificates and keys`),
   );

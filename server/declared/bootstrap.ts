@@ -18,6 +18,7 @@ import type { MemberIo } from '../../member/member-io.ts';
 import { foundingCluster } from '../../member/start/identity.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Host } from '../host/host.ts';
+import { isRecorded, NOT_A_STORE } from '../recording/format.ts';
 import type { BootstrapPlan } from './decide.ts';
 
 export interface BootstrapSources {
@@ -67,6 +68,7 @@ async function planRestoring(
   if (done !== undefined)
     return rejected(`the restore to ${restoredTo} was done before, and began timeline ${done.number}: ${forNewest}`);
   const plan = await planRestore(archive, restore.target, restore.timeline);
+  if (isRecorded(plan.listing.timeline)) return rejected(NOT_A_STORE);
   const isLatest = restore.target.type === 'latest' && plan.listing.timeline.number === timelines.at(-1)?.number;
   const outdated = isLatest ? [] : await findOutdatedRequests(archive, timelines);
   if (outdated.includes(restoredTo)) {

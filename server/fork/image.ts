@@ -52,7 +52,7 @@ const LOST_CLAIMS = 'Claims whose PersistentVolume is left out become Lost, and 
 export class ImageBuilder {
   /** The source's release, if the source states it. */
   release: string | undefined;
-  /** Whether the source is a saved fork without the values of its Secrets. */
+  /** Whether the source is a saved fork or a recording without the values of its Secrets. */
   hadReplacedSecrets = false;
   readonly gaps: string[] = [];
   /** The CRDs that the source serves. */
@@ -115,6 +115,11 @@ export class ImageBuilder {
     this.#skipped.set(which, [...(this.#skipped.get(which) ?? []), plural]);
   }
 
+  /** Records that objects of a resource may be missing, for a reason that `gaps` has. */
+  markIncomplete({ kind }: Pick<ResourceDefinition, 'kind'>): void {
+    this.#incomplete.add(kind);
+  }
+
   /** Errors: UsageError if there is no object. */
   finish(): ForkImage {
     const problems = [...this.#problems].map(([text, count]) => `${counted(count, 'object')} ${text}.`);
@@ -142,7 +147,7 @@ export class ImageBuilder {
     if (!this.#keepsSecrets)
       return 'The values of Secrets are replaced. Other objects can hold sensitive data too, and are not changed.';
     return this.hadReplacedSecrets
-      ? 'The values of Secrets are replaced, because the fork was saved without --keep-secrets.'
+      ? 'The values of Secrets are replaced, because the source was saved without them.'
       : 'Secrets have their real values.';
   }
 

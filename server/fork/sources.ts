@@ -1,3 +1,5 @@
+import { resourceText } from '../../apiserver/past/reports.ts';
+import { groupResource } from '../../apiserver/registry/object-meta.ts';
 import { adviseOnKeys } from '../../apiserver/store/encryption/transformer.ts';
 import {
   type CheckOptions,
@@ -26,6 +28,9 @@ import { type BackendValues, indexValues } from '../archive/current-values.ts';
 import { withArchive } from '../archive/open.ts';
 import { replaySpace } from '../archive/replay-space.ts';
 import { findStorage } from '../backup/drill-objects.ts';
+import type { Recording } from '../recording/format.ts';
+import { describeLacks, includes } from '../recording/notes.ts';
+import { isOmitted } from '../recording/omissions.ts';
 import { type ForkImage, ImageBuilder } from './image.ts';
 import { readRunningCluster } from './running-cluster.ts';
 import { isSavedFork, readSavedFork } from './saved-file.ts';
@@ -126,7 +131,7 @@ async function readStore(
       transformerOf: readTransformers(flags.get('encryption-provider-config')),
     }),
   };
-  const { stored, release, isStated } = await findStorage(values, { files, given });
+  const { stored, release, isStated, recording } = await findStorage(values, { files, given });
   if (isStated) builder.release = release;
   const resources = await storedResources(values.under, stored);
   for await (const value of values.under(`${stored.prefix}/`)) {
@@ -140,5 +145,20 @@ async function readStore(
       builder.skip(definition, unreadableText(error) + hint);
     });
     if (plain !== undefined) builder.add(definition, plain);
+  }
+  if (recording !== undefined) noteRecording(recording, builder);
+}
+
+/** Adds what a recording lacks at its point. */
+function noteRecording(recording: Recording, builder: ImageBuilder): void {
+  const lasting = recording.unseen.filter(({ toMs }) => toMs === undefined);
+  builder.release = recording.release;
+  builder.hadReplacedSecrets = recording.omissions.secretValues;
+  for (const clause of describeLacks({ ...recording, unseen: lasting }, {}))
+    builder.gaps.push(`${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`);
+  for (const definition of builder.resources()) {
+    const resource = resourceText(groupResource(definition));
+    if (isOmitted(definition, recording.omissions) || lasting.some((period) => includes(period, resource)))
+      builder.markIncomplete(definition);
   }
 }

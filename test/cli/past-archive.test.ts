@@ -189,7 +189,7 @@ describe('history, diff and undelete --list on the archive of a followed etcd', 
     const list = async (archive = {}) =>
       (await undelete([], { list: true, archive: new Map(Object.entries(archive)) })).text;
     setVariables(t, { KUBECONFIG: file('kube') });
-    await assert.rejects(list(), /has no history: .* To get one, archive its etcd with keelson backup follow/);
+    await assert.rejects(list(), /has no history: .* To get one, record the cluster with keelson backup follow/);
 
     Object.assign(process.env, { KEELSON_BACKUP_URL: named()['backup-url'], KEELSON_BACKUP_KEY_FILE: file('key') });
     assert.match(await list(), /orders.acme.io\/first/);

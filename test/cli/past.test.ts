@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { momentParameter } from '../../cli/past/client.ts';
-import { findKind, splitName } from '../../cli/past/names.ts';
+import { splitName } from '../../cli/past/names.ts';
 import { historyOutput } from '../../cli/past/output.ts';
+import { findKind } from '../../kube-client/kind-names.ts';
 
 describe('the arguments and output of history, diff and undelete', () => {
   it('finds a kind as kubectl does', () => {

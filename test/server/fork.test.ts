@@ -101,7 +101,7 @@ test("with --keep-secrets, it still has no tokens, leases or masters' keys", asy
 test('--keep-secrets does not promise values that a saved fork lacks', async () => {
   const keep = { 'keep-secrets': 'true' };
   const again = async (image: ForkImage): Promise<ForkImage> => read(await encodeFork(image), keep);
-  assert.match(String((await again(await again(await read(SECRETS)))).notes[0]), /saved without --keep-secrets/);
+  assert.match(String((await again(await again(await read(SECRETS)))).notes[0]), /saved without them/);
   assert.equal((await again(await read(SECRETS, keep))).notes[0], 'Secrets have their real values.');
 });
 

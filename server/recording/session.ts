@@ -1,0 +1,152 @@
+import { randomBytes, randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { type Files, newestFiles } from '../../backup/files.ts';
+import { OutOfStep } from '../../backup/mirror.ts';
+import type { SourceHealth } from '../../backup/source-health.ts';
+import { Archiver, type ArchiverOptions } from '../../backup/write/archiver.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import type { Logger } from '../../io/interfaces.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { startMember } from '../../member/member.ts';
+import { copyConfig, copyIo } from '../archive/copy-member.ts';
+import { openArchive, withArchive } from '../archive/open.ts';
+import type { RecordedCluster } from './cluster.ts';
+import { Copy } from './copy.ts';
+import { ALL, clusterName, KEY_FILE, type Omissions, type Recording, readRecording, transformerOf } from './format.ts';
+import { describeOmissions, isNamedBy } from './omissions.ts';
+import { type ArchiveEnd, createCopy, discardCopy, findEnd, hasCopy } from './open-copy.ts';
+import { Recorder } from './recorder.ts';
+
+export interface SessionOptions {
+  readonly cluster: RecordedCluster;
+  readonly archive: ArchiveSettings;
+  readonly dataDir: string;
+  readonly omissions: Omissions;
+  readonly afterTimeline: number | undefined;
+  /** Set if the last session has found that the cluster has another history than the copy. */
+  readonly isOutOfStep: boolean;
+  readonly health: SourceHealth;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+  readonly archiverLimits?: ArchiverOptions['limits'];
+  /** Called when the recording begins. */
+  onStart(parts: { readonly archiver: Archiver; readonly recorder: Recorder }): void;
+}
+
+/** How a session has ended: by the signal, or so that another one must follow. */
+export type SessionEnd = 'stopped' | 'stale-copy' | 'out-of-step';
+
+const KEY_BYTES = 32;
+/** Readers find the other objects through these. */
+const NEEDED = ['namespaces', 'customresourcedefinitions.apiextensions.k8s.io'];
+
+/**
+ * Rejects omissions that name nothing: with a misspelt name, the resource would be recorded after all. A name with a
+ * group may be that of a later CRD. Errors: UsageError, StatusError.
+ */
+export async function checkOmissions(cluster: RecordedCluster, { resources }: Omissions): Promise<void> {
+  const { kinds } = await cluster.discover();
+  if (kinds.length === 0)
+    throw new UsageError('the cluster lists no resources: recording needs Kubernetes 1.30 or newer');
+  // Events are never recorded.
+  for (const text of resources.filter((each) => !/^(?:ev|events?)(?:\.|$)/.test(each))) {
+    const named = kinds.filter((kind) => isNamedBy(kind, text));
+    const [, group = ''] = /\.(.*)/.exec(text) ?? [];
+    if (named.length === 0 && (group === '' || kinds.some((kind) => kind.group === group && !group.includes('.'))))
+      throw new UsageError(`--omit-resources: the cluster has no resource "${text}"; see kubectl api-resources`);
+    if (named.some(({ resource }) => NEEDED.includes(resource)))
+      throw new UsageError(`--omit-resources: "${text}" cannot be left out, because the other objects need it`);
+  }
+}
+
+/**
+ * Records a cluster in one timeline. The copy in the data directory continues the archive's newest timeline. Without
+ * one, the copy comes from the archive, and begins a timeline. Errors: UsageError, StatusError, ArchiveError, DiskError.
+ */
+export async function recordSession(options: SessionOptions): Promise<SessionEnd> {
+  const { cluster, omissions, health, logger, signal } = options;
+  const { uid } = await health.observe(cluster.probe());
+  const config = copyConfig(join(options.dataDir, 'recorded'));
+  const { end, files, isNew } = await withArchive(options.archive, async (archive) => {
+    if (!archive.isEncrypted && !omissions.secretValues)
+      throw new UsageError(
+        'an archive without a key would expose Secrets: add --backup-key-file or --omit-secret-values',
+      );
+    const found = await findEnd(archive, { uid, afterTimeline: options.afterTimeline });
+    const isMissing = !found.isOwn || !hasCopy(config);
+    if (isMissing) await createCopy(config, archive, found);
+    const archived = found.isOwn && found.timeline ? await newestFiles(archive, found.timeline) : new Map();
+    return { end: found, files: archived, isNew: isMissing };
+  });
+  const keys: Files = files.has(KEY_FILE) ? files : new Map([[KEY_FILE, randomBytes(KEY_BYTES)]]);
+  let recording: Recording | undefined;
+  let recorder: Recorder | undefined;
+  const member = await startMember(config, copyIo());
+  // It must be there before the member applies an entry, or the log has a gap.
+  const archive = openArchive(options.archive, { writer: member });
+  const archiver: Archiver = new Archiver(member, {
+    archive,
+    logger,
+    cluster: clusterName(uid),
+    writer: () => recording && { id: recording.generation, parent: end.timeline?.id },
+    files: async () => keys,
+    needsKey: options.archive.needsKey,
+    ...(options.archiverLimits && { limits: options.archiverLimits }),
+    // Any object records that the cluster had its state at that time. Without contact, only writes are uploaded.
+    isPaused: () =>
+      recorder?.mayBeArchived !== true || (!health.isCurrent && archiver.status().revision === member.machine.revision),
+  });
+  let isStale = false;
+  try {
+    await member.readBarrier(member.deadline());
+    const copy = new Copy(member, transformerOf(archive.isEncrypted ? keys : new Map()));
+    const earlier = await readRecording(copy.under);
+    const isBehind = member.machine.revision < (end.head?.revision ?? 0);
+    isStale = !isNew && (isBehind || earlier?.generation !== end.timeline?.generation);
+    if (isStale) return 'stale-copy';
+    const lacksKey = archive.isEncrypted && keys !== files;
+    const isReplacing = options.isOutOfStep || lacksKey || !isDeepStrictEqual(earlier?.omissions, omissions);
+    recording = continueRecording(earlier, { omissions, beginsTimeline: isNew || isReplacing });
+    const interruption = earlier && describeInterruption(end, options);
+    const clock = nodeClock;
+    recorder = new Recorder({ cluster, uid, copy, recording, isReplacing, interruption, health, clock, logger });
+    options.onStart({ archiver, recorder });
+    await recorder.run(signal);
+    return 'stopped';
+  } catch (error) {
+    if (!(error instanceof OutOfStep)) throw error;
+    logger.warn({ reason: error.message }, 'listing all objects again, in a new timeline');
+    return 'out-of-step';
+  } finally {
+    await member.stop();
+    await archiver.close();
+    if (isStale) await discardCopy(config);
+  }
+}
+
+/** Returns the state with which a session begins. What earlier sessions have left out stays known. */
+function continueRecording(
+  earlier: Recording | undefined,
+  { omissions, beginsTimeline }: { readonly omissions: Omissions; readonly beginsTimeline: boolean },
+): Recording {
+  const nowMs = Math.floor(nodeClock.wallMs());
+  const generation = earlier === undefined || beginsTimeline ? randomUUID() : earlier.generation;
+  if (earlier === undefined) return { generation, release: '', omissions, omittedSinceMs: nowMs, unseen: [] };
+  if (isDeepStrictEqual(earlier.omissions, omissions)) return { ...earlier, generation };
+  const omitted = describeOmissions(earlier.omissions);
+  const period = {
+    resources: [ALL],
+    fromMs: earlier.omittedSinceMs,
+    toMs: nowMs,
+    reason: `the recording left out ${omitted}`,
+  };
+  const unseen = omitted === '' ? earlier.unseen : [...earlier.unseen, period];
+  return { ...earlier, generation, omissions, omittedSinceMs: nowMs, unseen };
+}
+
+function describeInterruption({ head }: ArchiveEnd, { isOutOfStep }: SessionOptions) {
+  const reason = isOutOfStep ? 'the cluster went back to an earlier state' : 'the recording was stopped';
+  return { fromMs: head?.timeMs ?? nodeClock.wallMs(), reason };
+}
