@@ -1,6 +1,8 @@
 // Runs all checks: types, pure modules, format and lint, unused code, layers, generated files. Read-only, unless `--fix` is given.
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { checkCaches } from './caches.mjs';
@@ -18,15 +20,31 @@ const fix = process.argv.includes('--fix');
 /** @param {string} name */
 const bin = (name) => join(root, 'node_modules', '.bin', name);
 
-/** @param {string} name @param {() => boolean} action */
-function step(name, action) {
-  const started = Date.now();
-  const ok = action();
-  process.stderr.write(`keelson: ${ok ? 'ok  ' : 'FAIL'} ${name} (${((Date.now() - started) / 1000).toFixed(1)} s)\n`);
-  return ok;
+/** @typedef {[name: string, action: () => boolean | Promise<boolean>]} Step */
+
+/** Runs the steps in order, up to `count` at once, and reports whether all pass. @param {Step[]} steps */
+async function runSteps(steps, count = 1) {
+  let isPassed = true;
+  const waiting = steps.values();
+  const work = async () => {
+    for (const [name, action] of waiting) {
+      const startMs = Date.now();
+      const ok = await action();
+      process.stderr.write(
+        `keelson: ${ok ? 'ok  ' : 'FAIL'} ${name} (${((Date.now() - startMs) / 1000).toFixed(1)} s)\n`,
+      );
+      isPassed &&= ok;
+    }
+  };
+  await Promise.all(Array.from({ length: count }, work));
+  return isPassed;
 }
+
 /** @param {string} command @param {string[]} args */
-const run = (command, ...args) => spawnSync(command, args, { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
+async function run(command, ...args) {
+  const [code] = await once(spawn(command, args, { cwd: root, stdio: ['ignore', 2, 2] }), 'exit');
+  return code === 0;
+}
 
 /** Results are cached in .build/, so a second check covers only the changed files. @param {string} project */
 const typesOf = (project) =>
@@ -51,27 +69,35 @@ function lintShellScripts() {
   return run('shellcheck', '.ci/run', ...scripts);
 }
 
-const results = [
-  step('generated files', () => {
-    const generators = [join(root, 'proto', 'generate.mjs'), join(root, 'dist', 'test', 'reference', 'main.js')];
-    return generators.map((path) => run(process.execPath, path, ...(fix ? [] : ['--check']))).every(Boolean);
-  }),
-  step('format and lint', () =>
-    run(bin('biome'), 'check', '--diagnostic-level=warn', '--error-on-warnings', ...(fix ? ['--write'] : [])),
-  ),
-  step('types', () => typesOf('tsconfig.json')),
-  step('types of the page', () => typesOf('tsconfig.page.json')),
-  step('types of the scripts', () => typesOf('tsconfig.scripts.json')),
-  step('shell scripts', lintShellScripts),
-  step('pure modules', () => typesOf('tsconfig.pure.json')),
-  step('unused code', () => run(bin('knip'), '--no-progress', '--no-config-hints')),
-  step('layers', () => report([...checkRules(root), ...checkLayers(root)])),
-  step('spreads', () => report(checkSpreads(root))),
-  step('paired declarations', () => report(checkPairs(root))),
-  step('caches', () => report(checkCaches(root))),
-  step('messages', () => report(checkMessages(root))),
-  step('printed commands', () => report(checkCommands(root))),
-  step('costs of the tests', () => report(checkCosts())),
-  step('typed reads', () => report(checkTypedReads(root))),
+/** @param {string[]} path */
+const generate = (...path) => run(process.execPath, join(root, ...path), ...(fix ? [] : ['--check']));
+
+/** With --fix, these change the files that the others read. @type {Step[]} */
+const FIXING = [
+  ['generated codecs', () => generate('proto', 'generate.mjs')],
+  ['generated reference', () => generate('dist', 'test', 'reference', 'main.js')],
+  [
+    'format and lint',
+    () => run(bin('biome'), 'check', '--diagnostic-level=warn', '--error-on-warnings', ...(fix ? ['--write'] : [])),
+  ],
 ];
+/** The slowest come first. @type {Step[]} */
+const READING = [
+  ['types', () => typesOf('tsconfig.json')],
+  ['unused code', () => run(bin('knip'), '--no-progress', '--no-config-hints')],
+  ['types of the page', () => typesOf('tsconfig.page.json')],
+  ['types of the scripts', () => typesOf('tsconfig.scripts.json')],
+  ['shell scripts', lintShellScripts],
+  ['pure modules', () => typesOf('tsconfig.pure.json')],
+  ['layers', () => report([...checkRules(root), ...checkLayers(root)])],
+  ['spreads', () => report(checkSpreads(root))],
+  ['paired declarations', () => report(checkPairs(root))],
+  ['caches', () => report(checkCaches(root))],
+  ['messages', () => report(checkMessages(root))],
+  ['printed commands', () => report(checkCommands(root))],
+  ['costs of the tests', () => report(checkCosts())],
+  ['typed reads', () => report(checkTypedReads(root))],
+];
+
+const results = [await runSteps(FIXING), await runSteps(READING, Math.min(availableParallelism(), 4))];
 process.exit(results.every(Boolean) ? 0 : 1);
