@@ -57,8 +57,8 @@ const widget = (name: string, spec: string): string =>
   `apiVersion: acme.example/v1\nkind: Widget\nmetadata: {name: ${name}}\nspec: ${spec}\n`;
 
 /**
- * The first commands of a new user, on any API server: registered against Keelson's own store and against a real etcd,
- * with each kubectl. `label` keeps the namespaces of two runs on one server apart.
+ * The first commands of a new user, on any API server: registered against Keelson's own store and against a real etcd.
+ * `label` is part of the names of the tests and their objects.
  */
 export function kubectlSuite(label: string, kubectl: () => Kubectl): void {
   const ns = `suite-${label}`;
