@@ -86,6 +86,8 @@ async function simulate(
   if (of.script !== undefined) args.push('--script', of.script);
   const child = spawn(process.execPath, [join(root, 'chaos', 'sim', 'main.js'), ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
+    // Node checks each file's content before it uses its compiled code.
+    env: { ...process.env, NODE_COMPILE_CACHE: join(root, 'compiled') },
   });
   const chunks: Buffer[] = [];
   const errors: Buffer[] = [];

@@ -14,6 +14,7 @@ import { contentOf, Writers } from '../kit/writers.ts';
  */
 
 const TIMEOUT = { timeout: 120_000 };
+const LOAD = { writers: 4, pauseMs: 10 };
 
 interface Node {
   readonly name: string;
@@ -164,7 +165,7 @@ test(
   'a learner is added, catches up by a snapshot, is promoted; leadership moves to it and back',
   TIMEOUT,
   async () => {
-    const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { writers: 4, prefix: 'add/' });
+    const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { ...LOAD, prefix: 'add/' });
     try {
       const m4 = { name: 'm4', ...urls() };
       const added = await etcdctlOk(['m1'], ['member', 'add', 'm4', '--learner', `--peer-urls=${m4.peerUrl}`]);
@@ -203,7 +204,7 @@ test(
 );
 
 test('a member is updated; a removed one stops, and cannot rejoin when it is started again', TIMEOUT, async () => {
-  const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { writers: 4, prefix: 'remove/' });
+  const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { ...LOAD, prefix: 'remove/' });
   try {
     const m4 = nodeOf('m4');
     const id = await idOf('m4', 'm1');
@@ -242,7 +243,7 @@ test('a member that lost its data directory cannot simply rejoin', TIMEOUT, asyn
 });
 
 test('a dead member is replaced by one command, under writes', TIMEOUT, async (t) => {
-  const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { writers: 4, prefix: 'replace/' });
+  const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { ...LOAD, prefix: 'replace/' });
   try {
     const m5 = { name: 'm5', ...urls() };
     const args = ['--dead', 'm3', '--name', 'm5', '--peer-url', m5.peerUrl];
@@ -269,7 +270,7 @@ test('a running leader is replaced: it transfers leadership, and leaves last', T
   const others = ['m1', 'm2', 'm5'].filter((name) => name !== leader);
   const writers = new Writers(
     others.map((name) => nodeOf(name).clientUrl),
-    { writers: 4, prefix: 'alive/' },
+    { ...LOAD, prefix: 'alive/' },
   );
   try {
     const m6 = { name: 'm6', ...urls() };

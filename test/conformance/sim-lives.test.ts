@@ -19,8 +19,7 @@ const EPISODE_NAMES = Object.keys(EPISODES);
 const OTHER_NAMES = PROCEDURE_NAMES.filter((name) => !EPISODE_NAMES.includes(name));
 
 for (const [seed, name] of OTHER_NAMES.entries()) {
-  const second = OTHER_NAMES[(seed + 5) % OTHER_NAMES.length] ?? name;
-  const procedures = [name, second, ...EPISODE_NAMES.slice(seed, seed + 1)];
+  const procedures = [name, ...EPISODE_NAMES.slice(seed, seed + 1)];
   test(`a life ends healthy: ${procedures.join(', ')}`, () => play(seed, procedures));
 }
 

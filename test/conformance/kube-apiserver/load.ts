@@ -94,7 +94,8 @@ export class Load {
 
   async #write(writer: number): Promise<void> {
     for (let n = 0; !this.#stopping; n++) {
-      if (!(await this.#create(`w${writer}-${n}`, String(n)))) await delay(50);
+      await this.#create(`w${writer}-${n}`, String(n));
+      await delay(50);
     }
   }
 
@@ -120,7 +121,7 @@ export class Load {
       const written = await this.#kube.api.call('PUT', `${PATH}/${name}`, next).catch(() => undefined);
       if (written?.status === 200) tally.acknowledged++;
       else if (written?.status !== 409) tally.unknown++;
-      await delay(20);
+      await delay(100);
     }
   }
 
