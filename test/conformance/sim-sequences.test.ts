@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 
-const STEPS = 3;
+const [STEPS, MIN_SEQUENCES] = IS_RELEASE_RUN ? [3, 500] : [2, 100];
 
 test(`no sequence of ${STEPS} steps on a chart leaves two clusters, loses a write or has no way back`, async (t) => {
   const lines: string[] = [];
@@ -10,5 +11,5 @@ test(`no sequence of ${STEPS} steps on a chart leaves two clusters, loses a writ
   assert.deepEqual(findings, []);
   const [last = ''] = lines.slice(-1);
   t.diagnostic(last);
-  assert.ok(Number(new RegExp(`^length ${STEPS}: (\\d+) sequences`).exec(last)?.[1]) > 500, last);
+  assert.ok(Number(new RegExp(`^length ${STEPS}: (\\d+) sequences`).exec(last)?.[1]) > MIN_SEQUENCES, last);
 });

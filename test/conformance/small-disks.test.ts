@@ -143,7 +143,7 @@ for (const seed of variants([Number(process.env['KEELSON_SEED'] ?? 1), 2, 3, 4])
       await folder.remove();
     });
     for (let i = 0; i < KEYS; i++) await site.put((i * 7) % KEYS);
-    for (const fault of [killDuringSweep, killDuringSweep, transfer, killDuringSweep]) {
+    for (const fault of variants([killDuringSweep, transfer, killDuringSweep, killDuringSweep], 2)) {
       const member = prng.between(0, 2);
       await fault(site, prng, member);
       await site.call('kv/range', { key: keyOf(0), count_only: true }, member);
