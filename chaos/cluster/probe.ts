@@ -33,12 +33,12 @@ export interface Knock {
 }
 
 /** Returns probes that write a separate key through each member. */
-export function memberKnocks(urls: readonly string[]): readonly Knock[] {
+export function memberKnocks(urls: readonly string[], pauseMs: number = CLUSTER_LIMITS.probePauseMs): readonly Knock[] {
   return urls.map((url, member) => {
     const kv = connectKvClient({ endpoints: [url] });
     let count = 0;
     return {
-      pauseMs: CLUSTER_LIMITS.probePauseMs,
+      pauseMs,
       write: () => {
         const put = { ...EMPTY_PUT_REQUEST, key: `probe/${member}`, value: utf8Bytes(String(count++)) };
         return kv.put(put, { timeoutMs: CLUSTER_LIMITS.probeTimeoutMs }).then(

@@ -34,6 +34,8 @@ export interface RunOptions {
   /** The number of clients per workload. */
   readonly clients: number;
   readonly thinkMs: number;
+  /** The pause of each member's probe. A longer one saves CPU time, and measures the gaps less precisely. */
+  readonly probePauseMs?: number;
   readonly print: (line: string) => void;
   /** Ends it early, in good order. */
   readonly signal?: AbortSignal;
@@ -143,7 +145,7 @@ async function runOn(stage: Stage, options: RunOptions): Promise<RunReport> {
   const stopped = new AbortController();
   const work = Promise.all([
     ...workloads.map((workload) => workload.run(target, stopped.signal)),
-    probe.run(memberKnocks(cluster.clientUrls), stopped.signal),
+    probe.run(memberKnocks(cluster.clientUrls, options.probePauseMs), stopped.signal),
     apiProbe?.run(apiKnocks(target), stopped.signal),
     watchman.run(stopped.signal),
   ]);

@@ -52,11 +52,12 @@ async function expectAddresses(machine: Machine, addresses: readonly string[]): 
       peers?: string;
     };
     const voters = peers.split(',').map((peer) => /=https:\/\/\[?(.*?)\]?:2380$/.exec(peer)?.[1]);
-    const endpoints = await field(machine, 'endpointslices', '..addresses[*]');
-    seen = `${voters.sort()} ${endpoints.split(' ').sort()}`;
+    seen = `${voters.sort()}`;
+    if (seen !== `${addresses}`) return false;
+    seen += ` ${(await field(machine, 'endpointslices', '..addresses[*]')).split(' ').sort()}`;
     return seen === `${addresses} ${addresses}`;
   };
-  await eventually(`masters at ${addresses}`, matches, { ...WAIT, about: () => seen });
+  await eventually(`masters at ${addresses}`, matches, { ...WAIT, everyMs: 1500, about: () => seen });
 }
 
 const ADDRESSES = masters.map(({ host }) => host.address);

@@ -7,6 +7,7 @@ import { pause } from '../../chaos/cluster/faults/pause.ts';
 import { runChaos } from '../../chaos/cluster/run.ts';
 import { WORKLOADS } from '../../chaos/cluster/workloads/catalogue.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 
 /** A short chaos run on real processes; `npm run chaos` is the long one. */
 
@@ -35,7 +36,7 @@ test('kills, a pause and a partition under clients of the store: no response is 
     faults: [inTurn],
     workloads: WORKLOADS.filter(({ needsApiServers }) => needsApiServers !== true).map(({ make }) => make),
     clients: 2,
-    thinkMs: 20,
+    ...(IS_RELEASE_RUN ? { thinkMs: 20 } : { thinkMs: 40, probePauseMs: 100 }),
     print: (line) => t.diagnostic(line),
   }).finally(() => folder.remove());
   assert.deepEqual(report.findings, []);

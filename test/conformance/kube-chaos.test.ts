@@ -12,6 +12,7 @@ import type { ClusterUnderTest } from '../../chaos/kubernetes/workload.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { untilReady } from '../../kube-client/ready.ts';
 import { Cluster, temporaryFolder, useControllersProcess } from '../kit/cluster.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 
 useControllersProcess();
 
@@ -26,6 +27,8 @@ const RUN_MS = Number(process.env['KEELSON_TEST_CHAOS_MS'] ?? 20_000);
 const LONGEST_MS = 90_000;
 const ENOUGH_KILLS = 4;
 const COMPACT_MS = 3_000;
+/** At their own pace, the clients take all the CPU time that there is. */
+const PACE = IS_RELEASE_RUN ? {} : { thinkMs: 120 };
 
 let folder: { readonly path: string; remove(): Promise<void> };
 let cluster: Cluster;
@@ -95,10 +98,10 @@ async function compactNow(target: ClusterUnderTest, until: AbortSignal): Promise
 
 test('objects, informers, leader election and namespaces while API servers and members are killed', async (t) => {
   const target = await underTest();
-  const informers = new InformersWorkload({ seed: SEED });
-  const election = new LeaderElectionWorkload();
-  const namespaces = new NamespacesWorkload({ seed: SEED, clients: 1 });
-  const workloads = [new ObjectsWorkload({ seed: SEED }), informers, election, namespaces];
+  const informers = new InformersWorkload({ seed: SEED, ...PACE });
+  const election = new LeaderElectionWorkload(PACE);
+  const namespaces = new NamespacesWorkload({ seed: SEED, clients: 1, ...PACE });
+  const workloads = [new ObjectsWorkload({ seed: SEED, ...PACE }), informers, election, namespaces];
   const stop = new AbortController();
   const [kills] = await Promise.all([
     killSome(target).finally(() => stop.abort()),

@@ -4,8 +4,9 @@ import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 
-const PAUSE_MS = 300;
+const PAUSE_MS = IS_RELEASE_RUN ? 300 : 1000;
 
 const [pki = '', prefix = '', ...urls] = process.argv.slice(2);
 const read = (name: string): Buffer => readFileSync(join(pki, name));

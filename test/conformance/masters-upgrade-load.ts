@@ -11,7 +11,7 @@ import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
 const SECRETS = '/api/v1/namespaces/default/secrets';
 const WRITERS = variants(['a', 'b', 'c', 'd'], 2);
 /** At the full rate, the load costs more CPU time than the upgrade. */
-const PAUSE_MS = IS_RELEASE_RUN ? 100 : 500;
+const PAUSE_MS = IS_RELEASE_RUN ? 100 : 1000;
 const [pki = '', url = ''] = process.argv.slice(2);
 const read = (name: string): string => readFileSync(join(pki, name), 'utf8');
 const connections = new Connections({ ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') });

@@ -12,12 +12,13 @@ import { layOutMembers, type MemberLayout, memberFlags } from '../kit/etcd.ts';
 import { LOOPBACK } from '../kit/hosts.ts';
 import { startBalancer } from '../kit/masters.ts';
 import { type Running, start } from '../kit/process.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { startHaproxy } from './masters-kit.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const SERVERS = [0, 1, 2];
-const WAIT = { timeoutMs: 60_000 };
+const WAIT = { timeoutMs: 60_000, everyMs: 250 };
 
 describe('three plain servers behind keelson balance', { timeout: 600_000 }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -55,7 +56,7 @@ describe('three plain servers behind keelson balance', { timeout: 600_000 }, () 
     const writers = urls.map(async (url, writer) => {
       for (let i = 0; !isDone; i++) {
         await write(url, `${prefix}-${writer}-${i}`).catch((error: unknown) => failures.push(String(error)));
-        await pause(10);
+        await pause(IS_RELEASE_RUN ? 10 : 150);
       }
     });
     const progress = (): Promise<true> => {

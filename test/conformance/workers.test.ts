@@ -170,14 +170,16 @@ describe('a master with three workers', { timeout: 600_000 }, () => {
   it('stays ready and fails no request while a setting changes', async () => {
     const [clients, before] = [await connectClients(), workers()];
     let isDone = false;
-    const keepCalling = async (client: Client): Promise<void> => {
-      for (; !isDone; await pause(200)) {
+    // The clients take turns, so that a request begins every 50 ms.
+    const keepCalling = async (client: Client, i: number): Promise<void> => {
+      for (await pause(50 * i); !isDone; await pause(50 * clients.length))
         assert.equal((await call(client, MAPS, NEW_MAP)).code, 201);
-        assert.equal((await master.send('GET', '/readyz/shutdown')).code, 200);
-      }
+    };
+    const keepProbing = async (): Promise<void> => {
+      for (; !isDone; await pause(100)) assert.equal((await master.send('GET', '/readyz/shutdown')).code, 200);
     };
     const changed = output(keelson('config', 'set', 'allow-privileged=false')).finally(() => (isDone = true));
-    await Promise.all([changed, ...clients.map(keepCalling)]);
+    await Promise.all([changed, keepProbing(), ...clients.map(keepCalling)]);
     assert.equal(new Set([...before, ...workers()]).size, 6);
     const containers = [{ name: 'a', image: 'a', securityContext: { privileged: true } }];
     for (const client of clients)

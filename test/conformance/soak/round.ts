@@ -9,7 +9,7 @@ export type Send = (method: string, path: string, body?: unknown) => Promise<Ans
 export const PREFIX = 'soaked-';
 /** Whatever keeps a part of a URL keeps this too. */
 const PADDING = `padding=${'x'.repeat(200_000)}`;
-const WAIT = { timeoutMs: 120_000, everyMs: 50 };
+const WAIT = { timeoutMs: 120_000, everyMs: 300 };
 
 /** Creates objects with new names, uses them, and deletes them, so that the cluster ends with the same contents. */
 export async function playRound(send: Send, round: number): Promise<void> {

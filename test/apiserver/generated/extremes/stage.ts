@@ -143,6 +143,6 @@ export async function until(what: string, probe: () => Promise<true | string>): 
     if (state !== true) reason = state;
     return state === true;
   };
-  const isMet = await poll(holds, { timeoutMs: CAPS.waitMs, everyMs: 50 });
+  const isMet = await poll(holds, { timeoutMs: CAPS.waitMs, everyMs: 200 });
   assert.ok(isMet, `not within ${CAPS.waitMs} ms: ${what}: ${reason.slice(-1000)}`);
 }
