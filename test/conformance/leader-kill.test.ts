@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
+import { variants } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { type Acknowledged, contentOf, Writers } from '../kit/writers.ts';
 
@@ -50,18 +51,19 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
   const kubectl = new Kubectl(client('KUBECTL'), cluster.endpoints.kubeconfig, join(folder.path, 'cache'));
   await kubectl.ok(['create', 'configmap', 'tick', '--from-literal=n=0']);
   const watch = kubectl.watch(['get', 'cm', 'tick', '-w', '-o', 'jsonpath={.data.n}{"\\n"}']);
-  const writers = new Writers(cluster.clientUrls, { writers: 8, prefix: 'kill/' });
+  const writers = new Writers(cluster.clientUrls, { writers: 8, prefix: 'kill/', pauseMs: 100 });
   try {
     await watch.waitFor(/^0\n/, 60_000);
     const patched: number[] = [];
-    const patches = (async () => {
-      for (let n = 1; n <= 30; n++) {
+    const patch = async (from: number, to: number): Promise<void> => {
+      for (let n = from; n <= to; n++) {
         const result = await kubectl.try(['patch', 'cm', 'tick', '-p', `{"data":{"n":"${n}"}}`]);
         if (result.code === 0) patched.push(n);
       }
-    })();
-    await delay(1_500);
+    };
+    await patch(1, 4);
     const { pid } = await cluster.leader();
+    const patches = patch(5, 12);
     const killedAt = Date.now();
     process.kill(pid, 'SIGKILL');
     await patches;
@@ -69,6 +71,7 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
     await eventually('writes resume', () => writers.acknowledged.length > written + 100, {
       timeoutMs: 60_000,
     });
+    await patch(13, 14);
     const gapMs = writers.longestGapMs(killedAt);
     const acknowledged = await writers.stop();
     t.diagnostic(
@@ -92,7 +95,7 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
 });
 
 test('SIGKILL of all three at once: nothing acknowledged is missing after the restart', async (t) => {
-  for (let round = 0; round < 2; round++) {
+  for (const round of variants([0, 1])) {
     const prefix = `all/${round}/`;
     const writers = new Writers(cluster.clientUrls, { writers: 8, prefix });
     t.after(() => writers.stop());
