@@ -21,9 +21,9 @@ export interface TrialNode extends Host {
 export const librariesIn = (tree: string): readonly string[] =>
   ['usr/lib', 'lib'].map((lib) => join(tree, lib, `${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu`));
 
-/** Starts the node `node1`, or one with another number, on the network's bridge. It ends with the network. */
-export async function startTrialNode(network: Network, folder: string, { number = 1 } = {}): Promise<TrialNode> {
-  const [name, address, podCidr] = [`node${number}`, `192.0.2.${99 + number}`, `10.244.${number - 1}.0/24`];
+/** Starts the node `node1` on the network's bridge. It ends with the network. */
+export async function startTrialNode(network: Network, folder: string): Promise<TrialNode> {
+  const [name, address, podCidr] = ['node1', '192.0.2.100', '10.244.0.0/24'];
   // The node's root is an unprivileged user, who may be unable to reach the checkout. So the programs are mounted here.
   const [debian, kube] = [join(folder, 'debian'), join(folder, 'kube')];
   await Promise.all([mkdir(debian, { recursive: true }), mkdir(kube, { recursive: true }), chmod(folder, 0o755)]);

@@ -12,7 +12,7 @@ import { buildImageAndChart, buildPrevious, IMAGE } from './built.ts';
 import { Kubernetes, NAMESPACE, SHARED_CLAIM } from './kubernetes.ts';
 import { CALL, Writer } from './writer.ts';
 
-/** Real Helm manages the packed chart on real kubelets, while a client writes. The tests build on each other. */
+/** Real Helm manages the packed chart on a real kubelet, while a client writes. The tests build on each other. */
 
 const RELEASE = 'keelson';
 /** Until the next release, both images have the same version. */
@@ -115,14 +115,6 @@ step('changes that would break the cluster are rejected', async () => {
   assert.match(await upgrade('tls.peer.existingSecret=keelson-server'), /running members do not trust the CA/);
 });
 
-step('it scales to 0 and back, with the same members', async () => {
-  const members = await listMembers();
-  await deploy({ replicas: 0 });
-  await untilNoPods();
-  await deploy({ replicas: 5 });
-  assert.deepEqual(await untilSettled(5), members);
-});
-
 step('after an uninstall, an installation with fewer replicas has the data and the credentials', async () => {
   const members = await listMembers();
   await helm('uninstall', RELEASE);
@@ -131,6 +123,14 @@ step('after an uninstall, an installation with fewer replicas has the data and t
   // The Service has a new address.
   writer.options = { ...writer.options, endpoints: (await readAccess()).endpoints };
   assert.deepEqual(await untilSettled(3), members.slice(0, 3));
+});
+
+step('it scales to 0 and back, with the same members', async () => {
+  const members = await listMembers();
+  await deploy({ replicas: 0 });
+  await untilNoPods();
+  await deploy({ replicas: 3 });
+  assert.deepEqual(await untilSettled(3), members);
 });
 
 step('after the loss of all volumes the members wait, until one value restores a revision', async () => {

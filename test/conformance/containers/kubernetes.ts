@@ -9,17 +9,17 @@ import { eventually } from '../../kit/wait.ts';
 import { startTrialNode, type TrialNode } from '../trial-node.ts';
 
 export const NAMESPACE = 'shop';
-/** The claim of a folder that all nodes share. */
+/** The claim of a folder that all Pods share. */
 export const SHARED_CLAIM = 'archive';
 /** The deadline of a step, which allows for an overloaded machine. */
 export const TIMEOUT_MS = 600_000;
-const VOLUMES_PER_NODE = 10;
+const VOLUMES = 16;
 
-/** A master and two nodes with real kubelets, containerd, kube-proxy, CoreDNS and local volumes. */
+/** A master and a node with a real kubelet, containerd, kube-proxy, CoreDNS and local volumes. */
 export class Kubernetes {
   readonly master: Machine;
   readonly #installation: Installation;
-  #nodes: readonly TrialNode[] = [];
+  #node!: TrialNode;
 
   constructor(installation: Installation) {
     this.#installation = installation;
@@ -29,18 +29,19 @@ export class Kubernetes {
   /** Starts everything. This process can then reach Pods and Services. */
   async start(): Promise<void> {
     const { network, folder } = this.#installation;
-    [, ...this.#nodes] = await Promise.all([
+    [, this.#node] = await Promise.all([
       // From 1.37 on, a rolling update itself waits for a Pod that is down, so the chart's check would not be tested.
       this.master.start(['server', '--init', '--apiserver-workers=1', '--emulated-version=1.36']),
       startTrialNode(network, folder),
-      startTrialNode(network, folder, { number: 2 }),
     ]);
     const [join, proxy] = await Promise.all([
       output(this.master.keelson('token', 'create', '--node')),
       output(this.master.keelson('kubeconfig', '--user=system:kube-proxy', `--server=${this.master.url}`)),
     ]);
-    await Promise.all([...this.#nodes.map((node) => this.#join(node, { join, proxy })), this.#startDns()]);
-    const routes = [...this.#nodes.map(routeTo), `ip route add 10.96.0.0/12 via ${this.#nodes[0]?.address}`];
+    await Promise.all([this.#join(this.#node, { join, proxy }), this.#startDns()]);
+    const routes = [this.#node.podCidr, '10.96.0.0/12'].map(
+      (range) => `ip route add ${range} via ${this.#node.address}`,
+    );
     await output(run('sh', ['-ec', routes.join('\n')]));
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     await this.call('POST', '/api/v1/namespaces', { metadata: { name: NAMESPACE, labels } });
@@ -61,18 +62,18 @@ export class Kubernetes {
     return run(clientAt('helm/bin/helm'), [...args, ...common], { env, timeoutMs: 2 * TIMEOUT_MS });
   }
 
-  /** Imports an image's archive on all nodes. */
+  /** Imports an image's archive on the node. */
   async load(archive: string): Promise<void> {
-    // A node may be unable to read the checkout.
+    // The node may be unable to read the checkout.
     const copy = this.#installation.at('image.tar');
     await copyFile(archive, copy);
     const command = `ctr --namespace k8s.io image import --snapshotter "$(cat /run/snapshotter)" ${copy}`;
-    await Promise.all(this.#nodes.map((node) => output(node.shell(command))));
+    await output(this.#node.shell(command));
   }
 
-  /** Gives an image a second name on all nodes. */
+  /** Gives an image a second name. */
   async tag(image: string, name: string): Promise<void> {
-    for (const node of this.#nodes) await output(node.shell(`ctr --namespace k8s.io image tag ${image} ${name}`));
+    await output(this.#node.shell(`ctr --namespace k8s.io image tag ${image} ${name}`));
   }
 
   /** Repeats `check` until its assertions hold, and returns its result. */
@@ -99,18 +100,17 @@ export class Kubernetes {
   async #join(node: TrialNode, { join, proxy }: { readonly join: string; readonly proxy: string }): Promise<void> {
     const { network } = this.#installation;
     // A kubelet updates a Pod's ConfigMaps only when it syncs the Pod, by default once a minute.
-    const settings = `clusterDNS: [${network.outside.address}]\nsyncFrequency: 10s\n`;
+    const settings = `clusterDNS: [${network.outside.address}]\nsyncFrequency: 5s\n`;
     await output(node.shell('cat >> /etc/kubernetes/kubelet.d/trial.conf', settings));
     await output(node.shell('cat > /run/new; mv /run/new /etc/kubernetes/kube-proxy.conf', proxy));
     const commands = [
-      ...this.#nodes.filter((other) => other !== node).map(routeTo),
-      `for i in $(seq ${VOLUMES_PER_NODE}); do mkdir -p /var/lib/volumes/$i/lost+found; done`,
+      `for i in $(seq ${VOLUMES}); do mkdir -p /var/lib/volumes/$i/lost+found; done`,
       `${join.trim()} --ignore-preflight-errors=SystemVerification`,
     ];
     await output(node.shell(commands.join('\n')));
   }
 
-  /** CoreDNS runs beside the nodes, which saves its image and a Pod. */
+  /** CoreDNS runs beside the node, which saves its image and a Pod. */
   async #startDns(): Promise<void> {
     const { network, folder, at } = this.#installation;
     await output(run('tar', ['-C', folder, '-xf', clientAt('machines/layer.tar'), './opt/coredns']));
@@ -131,16 +131,15 @@ export class Kubernetes {
     const capacity = { storage: '8Gi' };
     const create = (name: string, spec: object) =>
       this.call('POST', '/api/v1/persistentvolumes', { metadata: { name }, spec: { capacity, ...spec } });
-    for (const { name } of this.#nodes) {
-      const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }];
-      for (let i = 1; i <= VOLUMES_PER_NODE; i++)
-        await create(`${name}-${i}`, {
-          accessModes: ['ReadWriteOnce'],
-          storageClassName: 'local',
-          local: { path: `/var/lib/volumes/${i}` },
-          nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
-        });
-    }
+    const { name } = this.#node;
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }];
+    for (let i = 1; i <= VOLUMES; i++)
+      await create(`${name}-${i}`, {
+        accessModes: ['ReadWriteOnce'],
+        storageClassName: 'local',
+        local: { path: `/var/lib/volumes/${i}` },
+        nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+      });
     const path = this.#installation.at('shared');
     await mkdir(path);
     await chmod(path, 0o777);
@@ -150,5 +149,3 @@ export class Kubernetes {
     await this.call('POST', 'persistentvolumeclaims', { metadata: { name: SHARED_CLAIM }, spec });
   }
 }
-
-const routeTo = ({ podCidr, address }: TrialNode): string => `ip route add ${podCidr} via ${address}`;

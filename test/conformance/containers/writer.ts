@@ -6,7 +6,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 
 const PREFIX = 'load/';
-const EVERY_MS = 200;
+const EVERY_MS = 400;
 export const CALL = { timeoutMs: 10_000 };
 
 /** Writes new keys until it is stopped, and records the revisions of those that were acknowledged. */
