@@ -82,13 +82,9 @@ const NODES = [
 const listPods = async (run: Run): Promise<Pod[]> => JSON.parse(await run('get pods -l app -o json')).items;
 
 before(async () => {
-  [master] = await startKubeadmCluster(network, { folder: folder.path });
-  const flags = '    - --node-monitor-grace-period=1h\\n    - --leader-elect-resource-name=restarted';
-  await output(
-    master.shell(
-      `sed -i 's/^    - kube-controller-manager$/&\\n${flags}/' /etc/kubernetes/manifests/kube-controller-manager.yaml`,
-    ),
-  );
+  const flag = '    - --node-monitor-grace-period=1h';
+  const edit = `sed -i 's/^    - kube-controller-manager$/&\\n${flag}/' kube-controller-manager.yaml`;
+  [master] = await startKubeadmCluster(network, { folder: folder.path, edit });
   await joinNode(network, master);
   await real('label node node1 disk=ssd');
   await real('apply -f -', OBJECTS.join('\n---\n'));

@@ -30,8 +30,8 @@ export interface KubeadmOptions {
 const SHARED = ['ca', 'front-proxy-ca', 'etcd/ca']
   .flatMap((name) => [`${name}.crt`, `${name}.key`])
   .concat('sa.key', 'sa.pub');
-/** The machines have no other variable of the test's. */
-const GOGC = `GOGC=${process.env['GOGC'] ?? 100}`;
+/** The machines have no other variable of the test's. A second thread of Go would mostly look for work. */
+const GO = [`GOGC=${process.env['GOGC'] ?? 100}`, 'GOMAXPROCS=1'];
 const phase = (name: string): string => `kubeadm init phase ${name} --config /etc/kubeadm.yaml`;
 
 /**
@@ -75,8 +75,9 @@ export async function startKubeadmCluster(
 
 /** Waits until the API server on a master is ready. */
 export async function untilReady({ name, address, shell }: KubeadmMaster): Promise<void> {
-  const probe = `kubectl --kubeconfig /etc/kubernetes/super-admin.conf --server https://${address}:6443 get --raw /readyz`;
-  await eventually(`the API server of ${name}`, () => output(shell(probe)), WAIT);
+  const probe = `cd /etc/kubernetes/pki; curl -fsS -m 30 --cacert ca.crt \\
+    --cert apiserver-kubelet-client.crt --key apiserver-kubelet-client.key https://${address}:6443/readyz`;
+  await eventually(`the API server of ${name}`, () => output(shell(probe)), { ...WAIT, everyMs: 1000 });
 }
 
 /** Starts the real node `node1`, and joins it with kubeadm. Its only image is localhost/busybox:1. */
@@ -105,7 +106,7 @@ async function bootMachine(host: Host, name: string, folder: string): Promise<Ku
     'env',
     '-i',
     `PATH=${PATH}`,
-    GOGC,
+    ...GO,
     'sh',
     '-ec',
     boot,
@@ -115,7 +116,7 @@ async function bootMachine(host: Host, name: string, folder: string): Promise<Ku
   ]);
   await kubelet.waitFor(/ready/, WAIT.timeoutMs);
   const enter = join(home, 'enter');
-  const environment = `env -i -C /var/lib PATH='${PATH}' ${GOGC} HOME=/var/lib KUBECONFIG=/etc/kubernetes/admin.conf`;
+  const environment = `env -i -C /var/lib PATH='${PATH}' ${GO.join(' ')} HOME=/var/lib KUBECONFIG=/etc/kubernetes/admin.conf`;
   await writeFile(enter, `#!/bin/sh\nexec nsenter --net --mount --uts --target ${kubelet.pid} ${environment} "$@"\n`, {
     mode: 0o755,
   });

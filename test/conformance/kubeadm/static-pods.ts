@@ -9,7 +9,7 @@ import { start } from '../../kit/process.ts';
 const MANIFESTS = '/etc/kubernetes/manifests';
 /** A kubelet allows 30 s, all of which a kube-apiserver with open watches takes. */
 const GRACE_MS = 3_000;
-const POLL_MS = 100;
+const POLL_MS = 300;
 
 function read(file: string): string | undefined {
   try {
