@@ -63,6 +63,8 @@ const SEQUENCE = [...(IS_RELEASE_RUN ? ALL_PAIRS : '0123')].map(
   (digit) => (['recover', 'restore', 'snapshot', 'resume'] as const)[Number(digit)] ?? 'recover',
 );
 const FIRST_RESTORE = SEQUENCE.indexOf('restore');
+/** To a client, every recovery is a new generation that lacks writes. */
+const LAST_WITH_LIBRARIES = IS_RELEASE_RUN ? FIRST_RESTORE : 0;
 
 before(async () => {
   assert.equal(
@@ -81,8 +83,8 @@ before(async () => {
 
 test('client libraries fill their caches, and elect leaders', () => libraries.start());
 
-test("client libraries' caches and leaders follow the writes while each master is killed", async (t) => {
-  await libraries.killEachMaster();
+test("client libraries' caches and leaders follow the writes while masters are killed", async (t) => {
+  await libraries.killMasters();
   t.diagnostic(`leaders: ${libraries.describeLeaders()}`);
 });
 
@@ -90,11 +92,11 @@ test("another replica takes over from each client library's killed leader", () =
 
 for (const [step, name] of SEQUENCE.entries())
   test(`${name} after ${SEQUENCE[step - 1] ?? 'the founding'}`, { concurrency: true }, async (t) => {
-    if (step === FIRST_RESTORE) t.after(() => libraries.stop());
+    if (step === LAST_WITH_LIBRARIES) t.after(() => libraries.stop());
     let observers: readonly Observer[] = [
       observeScheduler(t, cluster, step),
       observeLateRevocation(cluster, step),
-      ...(step <= FIRST_RESTORE ? [libraries.observeRecovery()] : []),
+      ...(step <= LAST_WITH_LIBRARIES ? [libraries.observeRecovery()] : []),
       ...(step === FIRST_RESTORE ? [observeRevokingPage(cluster)] : []),
     ];
     observers = await observe(t, observers, 'beforePoint');

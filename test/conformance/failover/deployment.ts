@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type Running, start } from '../../kit/process.ts';
 import type { Values } from './items.ts';
 
@@ -19,22 +18,37 @@ export interface Term {
   readonly untilMs: number;
 }
 
-/** The processes of one client: an observer that must never exit, and replicas that restart as in a Pod. */
+/** The processes of one client: an observer that must never exit, and replicas that may. */
 export class Deployment {
   readonly #observer: Running;
   readonly #replicas: Running[] = [];
-  readonly #stopping = new AbortController();
+  readonly #startAs: (role: string) => Running;
+  /** The earliest restart of each replica that has exited, in order. */
+  readonly #restartsMs: number[] = [];
+  #isStopped = false;
 
   constructor([command, ...args]: readonly [string, ...string[]], env: Readonly<NodeJS.ProcessEnv>) {
-    const startAs = (role: string): Running => start(command, [...args, role], { env });
-    this.#observer = startAs('observer');
-    for (let i = 0; i < REPLICAS; i++) void this.#keepRunning(() => startAs('replica'));
+    this.#startAs = (role) => start(command, [...args, role], { env });
+    this.#observer = this.#startAs('observer');
+    for (let i = 0; i < REPLICAS; i++) this.#startReplica();
+  }
+
+  /** Replaces the replicas that have exited. During an outage, they would only exit again after a costly start. */
+  restartReplicas(): void {
+    while (!this.#isStopped && (this.#restartsMs[0] ?? Number.POSITIVE_INFINITY) <= performance.now()) {
+      this.#restartsMs.shift();
+      this.#startReplica();
+    }
   }
 
   /** Returns every state of the observer's cache so far. */
   caches(): readonly Values[] {
-    assert.equal(this.#observer.child.exitCode, null, 'the observer has exited');
-    return reportsOf(this.#observer).flatMap(({ cache }) => (cache === undefined ? [] : [cache]));
+    return this.#observed().map(cacheIn);
+  }
+
+  /** Returns the present state of the observer's cache. */
+  lastCache(): Values {
+    return cacheIn(this.#observed().at(-1) ?? '{}');
   }
 
   /** Returns the terms in the order of their ends. */
@@ -54,22 +68,22 @@ export class Deployment {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort();
+    this.#isStopped = true;
     await Promise.all([this.#observer, ...this.#replicas].map((each) => each.stop('SIGKILL')));
   }
 
-  async #keepRunning(startReplica: () => Running): Promise<void> {
-    const { signal } = this.#stopping;
-    while (!signal.aborted) {
-      const replica = startReplica();
-      this.#replicas.push(replica);
-      await replica.exited;
-      await delay(RESTART_MS, undefined, { signal }).catch(() => undefined);
-    }
+  #observed(): readonly string[] {
+    assert.equal(this.#observer.child.exitCode, null, 'the observer has exited');
+    return linesOf(this.#observer).filter((line) => line.startsWith('{"cache"'));
+  }
+
+  #startReplica(): void {
+    const replica = this.#startAs('replica');
+    this.#replicas.push(replica);
+    void replica.exited.then(() => this.#restartsMs.push(performance.now() + RESTART_MS));
   }
 }
 
-function reportsOf(process: Running): readonly Report[] {
-  const lines = process.output().split('\n').slice(0, -1);
-  return lines.map((line) => JSON.parse(line));
-}
+const linesOf = (process: Running): readonly string[] => process.output().split('\n').slice(0, -1);
+const reportsOf = (process: Running): readonly Report[] => linesOf(process).map((line) => JSON.parse(line));
+const cacheIn = (line: string): Values => (JSON.parse(line) as Report).cache ?? {};

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Machine } from '../../kit/masters.ts';
+import { variants } from '../../kit/variants.ts';
 import type { Cluster, Observer } from '../recovery-pairs/observer.ts';
 import { createTenant, defineKinds } from './access.ts';
 import { CLIENTS } from './clients.ts';
@@ -36,10 +37,10 @@ export class Libraries {
     await Promise.all(this.#subjects.map(({ deployment }) => deployment.stop()));
   }
 
-  /** Checks that caches and leaders follow the writes while each master is killed and restarted. */
-  async killEachMaster(): Promise<void> {
+  /** Checks that caches and leaders follow the writes while a master is killed and restarted; before a release, each. */
+  async killMasters(): Promise<void> {
     const { machines } = this.#cluster;
-    for (const master of machines) {
+    for (const master of variants(machines)) {
       const other = machines.find((each) => each !== master) ?? master;
       await Promise.all([this.#work(other), master.server?.stop('SIGKILL')]).finally(() => master.start());
     }

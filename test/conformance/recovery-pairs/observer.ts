@@ -53,6 +53,6 @@ export async function untilRestorable(master: Machine): Promise<number> {
   const revision = await eventually('the current revision', () => readRevision(master), WAIT);
   const settings = findArchive(new Map([['data-dir', master.dataDir]]));
   const plan = () => withArchive(settings, (archive) => planRestore(archive, { type: 'revision', revision }));
-  await eventually('the archive has all writes', plan, WAIT);
+  await eventually('the archive has all writes', plan, { ...WAIT, everyMs: 500 });
   return revision;
 }
