@@ -6,10 +6,14 @@ import { client } from '../kit/cluster.ts';
 import { createInstallation } from '../kit/installation.ts';
 import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { linkPrograms } from './doc-steps.ts';
-import { WITHOUT_WORKLOADS } from './lean-masters.ts';
+import { ONE_PROCESS, WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { ManualReader } from './manual-reader.ts';
+
+/** Each attempt starts a command. */
+const SLOWLY = { ...WAIT, everyMs: 2000 };
 
 function runEtcdctl({ host, dataDir }: Machine, ...args: readonly string[]): Promise<string> {
   const pki = join(dataDir, 'pki');
@@ -32,13 +36,15 @@ test('masters share their settings, change them together, and are restored with 
   t.after(installation.close);
   const { at, folder, machines } = installation;
   const [first, second, third, empty] = machines as [Machine, Machine, Machine, Machine];
-  const masters = [first, second, third];
+  // Every change restarts each master's API server, so the third master leaves early, except before a release.
+  const masters = IS_RELEASE_RUN ? [first, second, third] : [first, second];
+  const last = masters.at(-1) ?? first;
   const restart = async (machine: Machine, ...flags: readonly string[]): Promise<void> => {
     await machine.server?.stop();
     await machine.start(['server', ...flags]);
   };
   const untilEqual = (): Promise<unknown> =>
-    eventually('equal settings', async () => (await first.keelson('config', 'diff')).code === 0, WAIT);
+    eventually('equal settings', async () => (await first.keelson('config', 'diff')).code === 0, SLOWLY);
   const whoIs = (machine: Machine): Promise<string> =>
     output(
       machine.kubectl(`--server=${machine.url} --insecure-skip-tls-verify --token=open-sesame auth whoami`, {
@@ -69,19 +75,20 @@ test('masters share their settings, change them together, and are restored with 
     assert.match((await first.keelson('config', 'set', 'anonymous-auth=false')).stderr, /does not respond/);
     const diff = await first.keelson('config', 'diff');
     assert.deepEqual([diff.code, diff.stdout], [1, 'No difference was found, but the comparison is incomplete.\n']);
+    if (last !== third) await output(first.keelson('cluster', 'remove', third.name));
   });
 
   await t.test('a flag is added and removed by restarting the masters in turn', async () => {
     const flag = '--enable-admission-plugins=AlwaysPullImages';
-    await restart(third, flag);
+    await restart(last, flag);
     const differs = async (): Promise<boolean> =>
       /AlwaysPullImages +flag/.test((await first.keelson('config', 'diff')).stdout);
-    await eventually('the difference', differs, WAIT);
-    for (const machine of [first, second]) await restart(machine, flag);
+    await eventually('the difference', differs, SLOWLY);
+    for (const machine of masters.slice(0, -1)) await restart(machine, flag, ONE_PROCESS);
     await untilEqual();
     for (const machine of masters) await restart(machine);
     await untilEqual();
-    assert.deepEqual(await Promise.all(masters.map(pullsAlways)), [false, false, false]);
+    for (const machine of masters) assert.equal(await pullsAlways(machine), false);
     assert.match(await whoIs(first), /ali/, 'a flag that only the founder had stays');
   });
 
@@ -109,7 +116,7 @@ test('masters share their settings, change them together, and are restored with 
     await output(second.keelson('config', 'set', 'secrets-encryption=true', ...backup));
     assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key1:/);
     await installation.assertInEffect(masters);
-    await output(third.keelson('secrets', 'rotate'));
+    await output(last.keelson('secrets', 'rotate'));
     assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key2:/);
     for (const machine of masters)
       assert.deepEqual([await readSecret(machine), await pullsAlways(machine)], ['hidden', true]);
@@ -126,7 +133,7 @@ test('masters share their settings, change them together, and are restored with 
     await output(empty.keelson('snapshot', 'restore', at('snapshot.db'), '--data-dir=keelson-server/store'));
     assert.match((await empty.keelson('server', '--init', '--secrets-encryption')).stderr, /Copy pki\/cluster\.json/);
     await copyFile(at('snapshot.db.pki/cluster.json'), join(empty.dataDir, 'pki', 'cluster.json'));
-    await empty.start(['server', '--init']);
+    await empty.start(['server', '--init', ONE_PROCESS]);
     assert.equal(await readSecret(empty), 'hidden');
     assert.doesNotMatch(await output(empty.keelson('config', 'get')), /backup/);
     await empty.server?.stop();

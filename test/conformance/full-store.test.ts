@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { Machine, startMasters } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
+import { WITHOUT_PROOFS, WITHOUT_WORKLOADS } from './lean-masters.ts';
 
 const FILLER = { metadata: { generateName: 'fill-' }, data: { text: 'x'.repeat(500_000) } };
 
@@ -39,7 +40,7 @@ test("an operator's commands work on a full store, also with a master down", asy
       }),
     );
 
-  await startMasters([m1]);
+  await startMasters([m1], [WITHOUT_WORKLOADS, WITHOUT_PROOFS]);
   const nodeToken = await createToken(' --node');
   for (let i = 0; i < 8; i++) await fill();
   assert.match((await fill()).body.message, /database space exceeded/);

@@ -13,6 +13,7 @@ import { output, type RunResult } from '../kit/process.ts';
 import { variants } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { linkPrograms, readManual, stepsOf } from './doc-steps.ts';
+import { WITHOUT_PROOFS } from './lean-masters.ts';
 import { ManualReader } from './manual-reader.ts';
 import { Load, startHaproxy } from './masters-kit.ts';
 import { startTrialNode, type TrialNode } from './trial-node.ts';
@@ -49,14 +50,23 @@ function statusWith(token: string, path: string, ...args: readonly string[]): Pr
 
 /** Waits for a condition that depends on the node, and shows the node's logs if it does not hold. */
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  await eventually(what, holds, WAIT).catch(async (error: Error) => {
+  await eventually(what, holds, { ...WAIT, everyMs: 1000 }).catch(async (error: Error) => {
     throw new Error(`${error.message}\n${await node.logs()}`);
   });
 }
 
+async function get(machine: Machine, path: string) {
+  const { code, body } = await machine.send('GET', path);
+  assert.equal(code, 200, JSON.stringify(body));
+  return body;
+}
+
+const readConfigMap = async (machine: Machine, namespace: string, name: string): Promise<Record<string, string>> =>
+  (await get(machine, `/api/v1/namespaces/${namespace}/configmaps/${name}`)).data;
+
 /** Returns the restart count of each ready Pod, by name. */
 async function readyPods(machine: Machine): Promise<ReadonlyMap<string, number | undefined>> {
-  const { items } = JSON.parse(await output(machine.kubectl('get pods -o json'))) as { readonly items: readonly Pod[] };
+  const items: readonly Pod[] = (await get(machine, '/api/v1/namespaces/default/pods')).items;
   const ready = items.filter(({ status }) => status.containerStatuses?.[0]?.ready === true);
   return new Map(
     ready.map(({ metadata, status }) => [metadata.name ?? '', status.containerStatuses?.[0]?.restartCount]),
@@ -66,13 +76,13 @@ async function readyPods(machine: Machine): Promise<ReadonlyMap<string, number |
 /** Adds a Pod, and asserts that it serves the ClusterIP and that the earlier Pods were not disturbed. */
 async function addPod(machine: Machine): Promise<string> {
   const earlier = await readyPods(machine);
-  assert.equal(await output(machine.kubectl('get deployment web -o jsonpath={.spec.replicas}')), String(earlier.size));
+  assert.equal((await get(machine, '/apis/apps/v1/namespaces/default/deployments/web')).spec.replicas, earlier.size);
   await output(machine.kubectl(`scale deployment web --replicas=${earlier.size + 1}`));
   await until('another ready Pod', async () => (await readyPods(machine)).size > earlier.size);
   const pods = await readyPods(machine);
   const [added = '', ...others] = [...pods.keys()].filter((name) => !earlier.has(name));
   assert.deepEqual([others, new Set(pods.values())], [[], new Set([0])]);
-  const address = await output(machine.kubectl('get service web -o jsonpath={.spec.clusterIP}'));
+  const address = (await get(machine, '/api/v1/namespaces/default/services/web')).spec.clusterIP;
   await until(`${added} serves ${address}`, async () => (await output(curl([address], node))) === `${added}\n`);
   assert.equal(await output(machine.kubectl(`exec ${added} -- hostname`)), `${added}\n`);
   return added;
@@ -107,7 +117,7 @@ test('three commands make a cluster of three voters', async () => {
   await writeFile(file('policy'), JSON.stringify({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules }));
   const replace = {
     'keelson server': `keelson server ${AUDITED.join(' ')}`,
-    '--init': `--init ${installation.founderFlags.join(' ')}`,
+    '--init': `--init ${WITHOUT_PROOFS} ${installation.founderFlags.join(' ')}`,
   };
   await reader.follow('reference/without-setup.md#Three commands', { replace });
   await installation.assertInEffect(machines);
@@ -188,7 +198,7 @@ test("a node's token gives no other access, and can be deleted", async () => {
   );
   await output(first.keelson('token', 'delete', nodeToken));
   await until('the token is rejected', async () => (await statusWith(nodeToken, '/api')) === '401');
-  const info = (): Promise<string> => output(first.kubectl('-n kube-public get configmap cluster-info -o yaml'));
+  const info = async (): Promise<string> => JSON.stringify(await readConfigMap(first, 'kube-public', 'cluster-info'));
   await until('the signature is removed', async () => !(await info()).includes('jws-kubeconfig'));
 });
 
@@ -225,8 +235,9 @@ test('containers run: Deployment, ClusterIP, logs, exec, cp, port-forward', asyn
   assert.match(await output(curl(api, node)), /system:serviceaccount:default:default/);
 });
 
-test('a master is killed and replaced under load, and nothing is lost', async () => {
-  await startHaproxy(network.outside, folder, (text) => text.replaceAll('10.0.0.', '192.0.2.'));
+test('a master is killed and replaced under load, and nothing is lost', async (t) => {
+  const haproxy = await startHaproxy(network.outside, folder, (text) => text.replaceAll('10.0.0.', '192.0.2.'));
+  t.after(() => haproxy.stop('SIGKILL'));
   await load.startWith(first);
   for (const [i, victim] of variants(machines).entries()) {
     const helper = machines[(i + 1) % 3] ?? first;
@@ -293,8 +304,7 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   const [ca = '', proxyCa] = await Promise.all(
     ['ca.crt', 'front-proxy-ca.crt'].map((name) => readFile(pki(name), 'utf8')),
   );
-  const data = async (namespace: string, name: string): Promise<Readonly<Record<string, string>>> =>
-    JSON.parse(await output(second.kubectl(`-n ${namespace} get configmap ${name} -o jsonpath={.data}`)));
+  const data = (namespace: string, name: string) => readConfigMap(second, namespace, name);
   const trusted = await data('kube-system', 'extension-apiserver-authentication');
   assert.deepEqual([trusted['client-ca-file'], trusted['requestheader-client-ca-file']], [ca, proxyCa]);
   assert.ok((await data('kube-public', 'cluster-info'))['kubeconfig']?.includes(` ${btoa(ca)}\n`));

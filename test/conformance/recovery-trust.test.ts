@@ -8,7 +8,7 @@ import { createInstallation, SEVERAL_PROCESSES } from '../kit/installation.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
-import { WITHOUT_WORKLOADS } from './lean-masters.ts';
+import { ONE_PROCESS, WITHOUT_PROOFS, WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { untilHealthy } from './master-status.ts';
 
 /** Returns to a time before a revocation and a rotation of the CAs. The tests build on each other. */
@@ -30,10 +30,14 @@ const readPublished = async (): Promise<string> =>
 const untilPublished = (ca: string) =>
   eventually('the CA is published', async () => (await readPublished()) === ca, WAIT);
 const issue = async (user: string) => writeFile(at(user), await keelson('kubeconfig', `--user=${user}`));
+/** Only the founding and the resume have several API-server processes. */
+const start = (): Promise<string> => master.start([...founding, ONE_PROCESS]);
+let founding: readonly string[] = [];
 let newCa = '';
 
 before(async () => {
-  await installation.start([master], [WITHOUT_WORKLOADS]);
+  await installation.start([master], [WITHOUT_WORKLOADS, WITHOUT_PROOFS]);
+  founding = master.args;
   await issue('early');
   await keelson('backup', 'now');
   await output(master.kubectl('create configmap deleted --from-literal=key=value'));
@@ -42,7 +46,7 @@ before(async () => {
   await keelson('snapshot', 'save', 'early.db');
   await master.server?.stop();
   await cp(at('master'), at('image'), { recursive: true });
-  await master.start();
+  await start();
   await output(master.kubectl('delete secret --all -n kube-system'));
   await keelson('certs', 'rotate', '--ca');
   await assert.rejects(
@@ -92,7 +96,7 @@ test('a resume brings the CAs to a generation that began without the archive', a
   await keelson('cluster', 'recover', '--allow-data-loss');
   await cp(at('unmounted'), at('archive'), { recursive: true });
   await keelson('cluster', 'resume', '--allow-data-loss');
-  await master.start();
+  await start();
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
   await master.server?.stop();
@@ -108,7 +112,7 @@ test('a recovery without the archive says so, and catches up when it returns', a
     await keelson('cluster', 'recover', '--allow-data-loss'),
     /Warning: the archive \S+ could not be checked/,
   );
-  await master.start();
+  await start();
   assert.equal(await accepts('early'), true);
   assert.match(await keelson('status'), /revocations and replaced CAs from before the last recovery/);
   await rename(at('unmounted'), at('archive'));
@@ -128,7 +132,7 @@ test('a resumed master takes the CAs and the revocations of the generation that 
   await assert.rejects(keelson('cluster', 'resume'), /the archive, which may know of one, cannot be read/);
   await rename(at('unmounted'), at('archive'));
   await keelson('cluster', 'resume', '--allow-data-loss');
-  await master.start();
+  await master.start(founding);
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
   await untilHealthy(master);
@@ -150,17 +154,17 @@ test('of two recoveries of the same data, the second replaces the first', async 
 test('a revocation that was archived under a later key is applied when the cluster gets that key', async () => {
   await rm(at('master'), { recursive: true });
   await cp(at('other'), at('master'), { recursive: true });
-  await master.start();
+  await start();
   await keelson('backup', 'now');
   await master.server?.stop();
   await writeFile(at('key'), `${randomBytes(32).toString('hex')}\n${readFileSync(at('key'))}`);
-  await master.start();
+  await start();
   await keelson('certs', 'revoke', 'good');
   await master.server?.stop();
   await rm(at('master'), { recursive: true });
   await rename(at('other'), at('master'));
   assert.match(await keelson('cluster', 'recover', '--allow-data-loss'), /continues under another key/);
-  await master.start();
+  await start();
   await master.server?.waitFor(/checked the archive that the recovery could not reach/, WAIT.timeoutMs);
-  await eventually('the revocation', async () => !(await accepts('good')), WAIT);
+  await eventually('the revocation', async () => !(await accepts('good')), { ...WAIT, everyMs: 1000 });
 });

@@ -8,6 +8,7 @@ import { output, type Running, start } from '../kit/process.ts';
 import { LATEST_RELEASE } from '../kit/releases.ts';
 import { eventually } from '../kit/wait.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
+import { WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { releaseProgram } from './old-version.ts';
 
 /** Three masters go from Kubernetes 1.36 to 1.37 and back, under load. The tests build on each other. */
@@ -173,7 +174,7 @@ test("a master that joins one of the previous Keelson gets the founder's release
   const [founder, joiner] = [await Machine.onLoopback(at('founder')), await Machine.onLoopback(at('joiner'))];
   machines.push(founder, joiner);
   founder.program = await releaseProgram(LATEST_RELEASE);
-  await founder.start(['server', '--init', '--emulated-version=1.35', '--secrets-encryption']);
+  await founder.start(['server', '--init', '--emulated-version=1.35', '--secrets-encryption', WITHOUT_WORKLOADS]);
   // Only 1.35 and 1.36 have this gate.
   await joiner.start([...joiner.argsWith(founder), '--emulated-version=1.37', '--feature-gates=GangScheduling=false']);
   assert.deepEqual(await minors([founder, joiner]), ['35', '35']);

@@ -8,7 +8,7 @@ import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
 import { linkPrograms } from './doc-steps.ts';
-import { WITHOUT_PROOFS, WITHOUT_WORKLOADS } from './lean-masters.ts';
+import { ONE_PROCESS, WITHOUT_PROOFS, WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { ManualReader } from './manual-reader.ts';
 import { type Status, untilStatus } from './master-status.ts';
 
@@ -123,7 +123,7 @@ test('a trial restore stops nothing, both sides report it, and a balancer stays 
   await balancer.waitFor(/belongs to generation 3, and another server to generation 2/, WAIT.timeoutMs);
   await balancer.stop();
   await source.server?.stop('SIGKILL');
-  await source.start(['server']);
+  await source.start(['server', ONE_PROCESS]);
   await output(source.kubectl('create configmap kept'));
 });
 
