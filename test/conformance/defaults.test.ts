@@ -14,10 +14,13 @@ import { layOutMembers, memberFlags, startKeelson, startRealEtcd } from '../kit/
 import { Machine, WAIT } from '../kit/masters.ts';
 import { output, run, start } from '../kit/process.ts';
 import { LATEST_RELEASE } from '../kit/releases.ts';
+import { variants } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
+import { WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { releaseProgram } from './old-version.ts';
 
 const LIMIT = { timeout: 900_000 };
+const INIT = ['server', '--init', WITHOUT_WORKLOADS];
 
 async function folderOf(t: TestContext): Promise<{ readonly path: string; stopFirst(stop: () => unknown): void }> {
   const { path, remove } = await temporaryFolder();
@@ -34,7 +37,7 @@ async function tryServer(folder: string, args: readonly string[], program = KEEL
   const server = start(process.execPath, [program, ...args, ...own, '--disable-admission-plugins=ServiceAccount']);
   try {
     const kubectl = new Kubectl(client('KUBECTL'), join(keys, 'admin.kubeconfig'), join(keys, 'cache'));
-    const wait = { timeoutMs: 120_000, everyMs: 500, about: () => server.errors() };
+    const wait = { timeoutMs: 120_000, everyMs: 1000, about: () => server.errors() };
     await server.waitFor(/wrote a kubeconfig/, wait.timeoutMs);
     await eventually('it is ready', async () => (await kubectl.try(['get', '--raw', '/readyz'])).code === 0, wait);
     const { minor } = JSON.parse(await kubectl.ok(['get', '--raw', '/version']));
@@ -46,10 +49,10 @@ async function tryServer(folder: string, args: readonly string[], program = KEEL
   }
 }
 
-for (const [name, startStore] of [
+for (const [name, startStore] of variants([
   ['Keelson', startKeelson],
   ['etcd', startRealEtcd],
-] as const)
+] as const))
   test(`API servers on ${name} give only a new store the new defaults`, LIMIT, async (t) => {
     const previous = await releaseProgram(LATEST_RELEASE);
     const { path, stopFirst } = await folderOf(t);
@@ -102,12 +105,12 @@ test('--init encrypts a new cluster, and changes no existing one', LIMIT, async 
     await master.start();
   };
 
-  assert.match(await fresh.start(['server', '--init']), /Secrets are encrypted, with a key in /);
+  assert.match(await fresh.start(INIT), /Secrets are encrypted, with a key in /);
   await restart(fresh, previous);
   assert.deepEqual(await describe(fresh), ['37', true, true]);
   await fresh.server?.stop();
 
-  await old.start(['server', '--init']);
+  await old.start(INIT);
   await restart(old, KEELSON);
   assert.deepEqual(await describe(old), ['36', false, undefined]);
 });
@@ -121,7 +124,7 @@ test(
     stopFirst(() => master.server?.stop());
     const keelson = (...words: readonly string[]) => master.keelson(...words, `--data-dir=${master.dataDir}`);
     const untilStatus = (wanted: RegExp) =>
-      eventually(String(wanted), async () => wanted.test((await keelson('status')).stdout), WAIT);
+      eventually(String(wanted), async () => wanted.test((await keelson('status')).stdout), { ...WAIT, everyMs: 3000 });
     const restore = async (file: string, pki: string, aside: string): Promise<void> => {
       await master.server?.stop();
       await rename(master.dataDir, join(path, aside));
@@ -129,7 +132,7 @@ test(
       await master.start(['server', '--init']);
       assert.equal((await master.send('GET', '/api/v1/namespaces/default/secrets/a')).body.data.a, btoa('b'));
     };
-    await master.start(['server', '--init']);
+    await master.start(INIT);
     await master.send('POST', '/api/v1/namespaces/default/secrets', {
       metadata: { name: 'a' },
       stringData: { a: 'b' },

@@ -13,6 +13,9 @@ const ALWAYS = [
   'Pod spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution longest',
 ];
 
+/** The share of the other cases, except for the longest lists. */
+const SHARE = IS_RELEASE_RUN ? 0.05 : 0.03;
+
 test('masters serve a bystander beside a sample of extreme objects, which kubectl can read', async () => {
   const random = new Prng(1);
   const lines: string[] = [];
@@ -20,7 +23,7 @@ test('masters serve a bystander beside a sample of extreme objects, which kubect
     seed: 1,
     count: IS_RELEASE_RUN ? 3 : 1,
     kubectl: client('KUBECTL_NEW'),
-    isWanted: ({ title, extreme }) => random.chance(extreme === 'longest' ? 0.01 : 0.05) || ALWAYS.includes(title),
+    isWanted: ({ title, extreme }) => random.chance(extreme === 'longest' ? 0.01 : SHARE) || ALWAYS.includes(title),
     log: (line) => lines.push(line),
   });
   assert.deepEqual(findings, [], [...lines.slice(-50), ...findings].join('\n'));

@@ -16,7 +16,10 @@ import { REQUEST_LOADS } from './request-loads.ts';
 
 /** The longest wait of a small request, in CPU time of its API server's main thread. */
 export const BOUND_MS = 500;
-/** The connections repeat the requests for `leastMs`, and on a busy machine until the server has worked for `cpuMs`. */
+/**
+ * The connections repeat the requests until the server has worked for `cpuMs`, and in a run with a bound for at least
+ * `leastMs`.
+ */
 const FLOOD = { leastMs: 3000, cpuMs: 1000, mostMs: 12_000 };
 const LEAST_ITEMS = 100;
 const LOADS_OF_CLASS = 3;
@@ -56,7 +59,13 @@ export function runWaiting(
             const load = generate(random);
             await play(
               load,
-              { count: connections, cluster, random, namespace: `load-${random.uint32()}` },
+              {
+                count: connections,
+                leastMs: Number.isFinite(boundMs) ? FLOOD.leastMs : 0,
+                cluster,
+                random,
+                namespace: `load-${random.uint32()}`,
+              },
               async (phase) => {
                 const waits = await takeWaits();
                 const line = `${title}: ${load.user}: ${load.title}, ${phase}: ${waits.longestMs} ms (${waits.longest})`;
@@ -102,7 +111,11 @@ async function probesOf({ masters, stage, endpoint }: Cluster): Promise<readonly
 /** Prepares a load on one connection, repeats its requests on `count`, and deletes its objects. */
 async function play(
   load: Load,
-  { count, ...scene }: Pick<Scene, 'cluster' | 'random' | 'namespace'> & { readonly count: number },
+  {
+    count,
+    leastMs,
+    ...scene
+  }: Pick<Scene, 'cluster' | 'random' | 'namespace'> & Readonly<Record<'count' | 'leastMs', number>>,
   judge: (phase: string) => Promise<void>,
 ): Promise<void> {
   const { cluster, random, namespace } = scene;
@@ -144,7 +157,7 @@ async function play(
       })();
     const pid = apiServerOf(cluster, master);
     const [startMs, startCpuMs] = [Date.now(), cpuMs(pid)];
-    while (count > 1 && Date.now() - startMs < (cpuMs(pid) - startCpuMs < FLOOD.cpuMs ? FLOOD.mostMs : FLOOD.leastMs))
+    while (count > 1 && Date.now() - startMs < (cpuMs(pid) - startCpuMs < FLOOD.cpuMs ? FLOOD.mostMs : leastMs))
       await delay(100);
   } finally {
     isOver = true;
