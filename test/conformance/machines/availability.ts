@@ -7,13 +7,16 @@ import { reportGaps } from './gaps.ts';
 import type { SystemdMachine } from './machine.ts';
 
 const LEADER = "the store's leader";
-/** The victims of each fault. The worker has joined through `m1`. Before a release, every machine gets every fault. */
+/**
+ * The victims of one fault of a service and one of a machine. The worker has joined through `m1`. Before a release, every
+ * machine gets every fault.
+ */
 const VICTIMS = {
   'is cut from its peers': ['m1'],
   'is killed': [],
   'is powered off': [LEADER],
   'loses its network': [],
-  reboots: ['n1'],
+  reboots: [],
 } satisfies Record<keyof typeof SERVICE_FAULTS | keyof typeof MACHINE_FAULTS | 'reboots', string[]>;
 type FaultName = keyof typeof VICTIMS;
 

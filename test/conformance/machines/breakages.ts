@@ -98,12 +98,12 @@ const ROUNDS: readonly (readonly Breakage[])[] = [
     ['m2', rule('PREROUTING -i cni0 -p udp --dport 53 -j DROP', 'mangle'), 'dns', 'dns-server'],
     ['n1', rule('FORWARD -p tcp --sport 8080 -m length --length 1400: -j DROP'), 'packets', 'mtu'],
   ],
+  [['cluster', WEBHOOK, 'create', 'webhook']],
   [
     ['m1', plugin({ type: 'absent' }), 'start', 'cni-program'],
     ['m2', plugin(NEW_RANGE), 'start', 'stale-bridge'],
     ['n1', NO_SANDBOX, 'start', 'sandbox-image'],
   ],
-  [['cluster', WEBHOOK, 'create', 'webhook']],
   [
     ['cluster', NO_DNS, 'dns', 'dns-down'],
     ['n1', rule('FORWARD -j DROP'), 'network', 'forwarding'],
@@ -115,13 +115,13 @@ const ROUNDS: readonly (readonly Breakage[])[] = [
   ],
 ];
 
-/** Adds the test of `keelson check`. The rounds that make nodes or add-ons unready run only before a release. */
+/** Adds the test of `keelson check`. The rounds that keep Pods, add-ons or nodes from starting run only before a release. */
 export function testBreakages({ machines, m1, onCluster }: FirstCluster): void {
   onCluster(
     'one keelson check names the causes of each round of breakages, and passes after the repairs',
     async (t) => {
       await awaitDns(m1);
-      for (const round of variants(ROUNDS, 3)) {
+      for (const round of variants(ROUNDS, 2)) {
         const { code, stdout, stderr } = await whileBroken(machines, round, () => m1.attempt(`${CHECK} -o json`));
         // A wrong diagnosis leaves a working cluster, so it fails only its own test.
         await t.test(round.map(([, , , kind]) => kind).join(', '), () => {
