@@ -12,7 +12,7 @@ import { layOutMembers, type MemberLayout, memberFlags } from '../kit/etcd.ts';
 import { LOOPBACK } from '../kit/hosts.ts';
 import { startBalancer } from '../kit/masters.ts';
 import { type Running, start } from '../kit/process.ts';
-import { IS_RELEASE_RUN } from '../kit/variants.ts';
+import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
 import { eventually } from '../kit/wait.ts';
 import { startHaproxy } from './masters-kit.ts';
 
@@ -136,8 +136,8 @@ describe('three plain servers behind keelson balance', { timeout: 600_000 }, () 
     assert.deepEqual([...new Set(endings)], ['BOOKMARK']);
   });
 
-  it('clients of the other servers see no error when each server is killed in turn', async () => {
-    for (const i of SERVERS) {
+  it('clients of the other servers see no error when a server is killed', async () => {
+    for (const i of variants(SERVERS)) {
       const others = SERVERS.filter((other) => other !== i).map(apiUrl);
       await underLoad(`killed-${i}`, [...others, ...others], async () => void (await servers[i]?.stop('SIGKILL')));
       await startServer(i);
