@@ -19,7 +19,7 @@ export const WAIT = { timeoutMs: 180_000, everyMs: 500, maxEveryMs: 3000 };
 /** The pauses of these probes count in the gaps. */
 const MEASURED = { timeoutMs: WAIT.timeoutMs, everyMs: 100 };
 /** Each change makes every node rewrite its rules. A gap is measured too short by at most this pause. */
-const MOVE_PAUSE_MS = IS_RELEASE_RUN ? 300 : 2000;
+const MOVE_PAUSE_MS = IS_RELEASE_RUN ? 300 : 4000;
 /** Each call starts several processes. A gap is measured too long by at most this pause. */
 const CALL_PAUSE_SECONDS = IS_RELEASE_RUN ? '0.25' : '1';
 const CLIENTS = readFileSync('test/conformance/machines/clients.yaml', 'utf8').replaceAll('PAUSE', CALL_PAUSE_SECONDS);
@@ -50,8 +50,8 @@ export class Application {
   /** Removes the clients, and returns the application to the manual's form. */
   async stop(master: SystemdMachine): Promise<void> {
     await master.type('kubectl delete -f -', CLIENTS);
-    await master.type('kubectl delete deployment web --cascade=foreground');
-    await master.type('kubectl apply -f /usr/lib/keelson/docs/start/web.yaml; kubectl rollout status deployment/web');
+    await master.type(`kubectl patch deployment web --type merge -p '{"spec":{"replicas":2,"strategy":null}}'
+      kubectl rollout status deployment/web`);
   }
 
   /** Begins to replace all Pods. */
@@ -70,7 +70,7 @@ export class Application {
       );
       return true;
     };
-    await eventually('the rollout', isRolled, WAIT);
+    await eventually('the rollout', isRolled, { ...WAIT, everyMs: 1000 });
     const now = uptime();
     for (const machine of this.#all) {
       await awaitCall(machine, now);
@@ -114,7 +114,7 @@ export class Application {
   async #moveBeacon(signal: AbortSignal): Promise<number> {
     let longest = 0;
     do {
-      await delay(MOVE_PAUSE_MS);
+      await delay(MOVE_PAUSE_MS, undefined, { signal }).catch(() => undefined);
       const from = uptime();
       this.#port ^= 1;
       const spec = { ports: [{ port: 80, targetPort: this.#port }] };

@@ -49,7 +49,7 @@ export async function startArgo(machines: Machines, masters: readonly SystemdMac
     });
   const parts = [
     start('argocd-repo-server', '--revision-cache-expiration=2s'),
-    start('argocd-application-controller', '--repo-server=127.0.0.1:8081', '--app-resync=5', '--app-resync-jitter=0'),
+    start('argocd-application-controller', '--repo-server=127.0.0.1:8081', '--app-resync=60', '--app-resync-jitter=0'),
   ];
   const about = (): string => parts.map((part) => part.errors().slice(-3_000)).join('\n');
   return {
@@ -59,8 +59,10 @@ export async function startArgo(machines: Machines, masters: readonly SystemdMac
       await git('add', '.');
       await git('commit', '--message', value);
       const get = 'kubectl get configmap/synced application/synced -o jsonpath={..data.value},{..status.sync.status}';
-      const isSynced = async () => (await master.type(get)) === `${value},Synced`;
-      await eventually(`Argo CD's delivery of ${value}`, isSynced, { ...WAIT, everyMs: 2_000, about });
+      // The annotation is what a webhook of the repository sets. It saves frequent polls between the deliveries.
+      const refresh = 'kubectl annotate --overwrite application/synced argocd.argoproj.io/refresh=normal >&2';
+      const isSynced = async () => (await master.type(`${refresh}; ${get}`)) === `${value},Synced`;
+      await eventually(`Argo CD's delivery of ${value}`, isSynced, { ...WAIT, everyMs: 3_000, about });
     },
     async stop() {
       await Promise.all([...parts, ...services].map((each) => each.stop('SIGKILL')));

@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
 # Boots one machine in a user namespace, and exits when it stops; 133 asks for a reboot. Its changes are in FOLDER.
-# Usage, as root in new mount, cgroup and PID namespaces: boot.sh ROOT FOLDER SHARED
+# Usage, as root in new mount, cgroup and PID namespaces: boot.sh ROOT FOLDER SHARED [LAYER]
 set -euo pipefail
-root=$1 folder=$2 shared=$3
+root=$1 folder=$2 shared=$3 lower=${4:+$4:}$1
 mount -t tmpfs none /run
 mount -t tmpfs none /sys/fs/cgroup
 mount -t cgroup2 none /sys/fs/cgroup
 mkdir /run/{root,proc,sys}
-mount -t overlay none -o "lowerdir=$root,upperdir=$folder/upper,workdir=$folder/work" /run/root
+# A power cut only kills the processes, so no write must reach the disk. A volatile overlay needs an empty workdir.
+rm -rf "$folder/work/work"
+# With metacopy, dpkg's links to the files that it replaces copy no data.
+mount -t overlay none -o "volatile,metacopy=on,lowerdir=$lower,upperdir=$folder/upper,workdir=$folder/work" /run/root
 # A Pod may mount proc and sysfs only if the machine has one of each without other mounts on top.
 mount -t proc none /run/proc
 mount -t sysfs none /run/sys

@@ -11,10 +11,13 @@ export const REGISTRY = `${OUTSIDE}:5000`;
 export const CONTAINERD_DROP_IN = '/etc/containerd/conf.d/container.toml';
 const CNI_CONFIG = '/etc/cni/net.d/50-routed.conflist';
 
-/** The variables of all services, commands and images. With a higher GOGC, Go programs use memory to save CPU time. */
-export const VARIABLES = ['AWS_EC2_METADATA_DISABLED=true', 'GOGC=400'] as const;
+/**
+ * The variables of all services, commands and images. Go programs save CPU time with a higher GOGC, and without a second
+ * thread that looks for work.
+ */
+export const VARIABLES = ['AWS_EC2_METADATA_DISABLED=true', 'GOGC=400', 'GOMAXPROCS=1'] as const;
 
-/** The kubelet's unit, as kubeadm expects it from Kubernetes' packages. */
+/** The kubelet's unit, as kubeadm expects it from Kubernetes' packages. No test reads the containers' statistics. */
 export const KUBELET_UNIT = `[Unit]
 Wants=network-online.target
 After=network-online.target
@@ -22,7 +25,7 @@ StartLimitIntervalSec=0
 [Service]
 EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
 ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --kubeconfig=/etc/kubernetes/kubelet.conf \\
-  --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf $KUBELET_KUBEADM_ARGS
+  --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --housekeeping-interval=1m $KUBELET_KUBEADM_ARGS
 Restart=always
 RestartSec=10
 [Install]
@@ -53,8 +56,15 @@ export function containerdDropIn(version: 2 | 3): string {
 [${plugin}.containerd.runtimes.runc]
   runtime_type = "io.containerd.runc.v2"
   options = { SystemdCgroup = false, NoNewKeyring = true, BinaryName = "/usr/libexec/runc-without-limits" }
-`;
+${version === 2 ? '' : CONTAINERD_WITHOUT_SYNC}`;
 }
+
+/** Otherwise the end of each container waits until the whole file system of the test's machine is on its disk. */
+const CONTAINERD_WITHOUT_SYNC = `[plugins."io.containerd.snapshotter.v1.overlayfs"]
+  mount_options = ["volatile"]
+[plugins."io.containerd.metadata.v1.bolt"]
+  no_sync = true
+`;
 
 /** Without cgroup controllers, runc cannot apply a container's limits. It ignores unknown fields. */
 const RUNC_WITHOUT_LIMITS = `#!/bin/sh

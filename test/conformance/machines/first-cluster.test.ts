@@ -5,6 +5,7 @@ import { S3_SECRET } from '../minio.ts';
 import { testAvailability } from './availability.ts';
 import { testBreakages } from './breakages.ts';
 import { bootFirstCluster, FIRST } from './first-cluster.ts';
+import type { SystemdMachine } from './machine.ts';
 import { testMaintenance } from './maintenance.ts';
 import { testRecovery } from './recovery.ts';
 
@@ -38,7 +39,7 @@ onCluster('no secret is in a journal or in a file that everyone can read', async
   const search = `cat > secrets; sudo journalctl --all | grep -Ff secrets || true
     sudo -u nobody grep -rlsFf - /etc /run/keelson* /var/lib/k* /var/log < secrets || true`;
   assert.equal(tokens.length, 2);
-  for (const machine of machines.all) assert.equal(await machine.type(search, pattern), '');
+  await Promise.all(machines.all.map(async (machine) => assert.equal(await machine.type(search, pattern), '')));
 });
 
 onCluster("a worker's token gives no control", async () => {
@@ -51,14 +52,12 @@ onCluster("a worker's token gives no control", async () => {
 
 onCluster('a repeated setup restarts nothing', async () => {
   const show = 'systemctl show --property=InvocationID keelson-server keelson-balance containerd kubelet';
-  for (const [machine, role] of [
-    [m2, 'master'],
-    [n1, 'worker'],
-  ] as const) {
+  const repeat = async (machine: SystemdMachine, role: string): Promise<void> => {
     const before = await machine.type(show);
     await machine.type(`sudo keelson setup ${role}`);
     assert.equal(await machine.type(show), before);
-  }
+  };
+  await Promise.all([repeat(m2, 'master'), repeat(n1, 'worker')]);
 });
 
 testBreakages(cluster);

@@ -1,21 +1,26 @@
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { API_SERVER_PROCESSES } from '../../kit/installation.ts';
+import { variants } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { readManual, type Step, stepsOf } from '../doc-steps.ts';
 import { WAIT } from './application.ts';
-import { buildPackage, hasFixedProcesses } from './package.ts';
+import { buildLayer, buildPackage, hasFixedProcesses } from './package.ts';
 import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 import { startS3 } from './s3.ts';
 
 export const FIRST = 'start/first-cluster.md';
+const NAMES = ['m1', 'm2', 'm3', 'n1'] as const;
 
 export type FirstCluster = Awaited<ReturnType<typeof bootFirstCluster>>;
 
 /** Boots four machines. The first test on them sets up the manual's first cluster, so `--name` can select any test. */
 export async function bootFirstCluster() {
-  const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
+  const layer = await buildLayer();
+  // On the others, apt finds the package installed.
+  const blank = variants(NAMES);
+  const machines = await bootMachines(NAMES, (name) => (blank.includes(name) ? undefined : layer));
   after(() => machines.close());
   const [m1, m2, m3, n1] = [machines.get('m1'), machines.get('m2'), machines.get('m3'), machines.get('n1')];
   const [credentials, deb] = await Promise.all([startS3(machines), buildPackage(machines)]);
@@ -38,9 +43,11 @@ export async function bootFirstCluster() {
   function procedure(name: string, work: () => Promise<void>): void {
     onCluster(name, async () => {
       await work();
+      // The rollout comes first, because it gives the cluster time to settle without the costly polls of the status.
+      await eventually('the API', () => m3.type('kubectl rollout restart deployment/web'), WAIT);
+      await eventually('the rollout', () => reader.follow(FIRST, { only: /rollout status/ }).then(() => true), WAIT);
       await assertHealthy();
-      await m3.type('kubectl rollout restart deployment/web');
-      await reader.follow(FIRST, { only: /rollout status|wget/ });
+      await reader.follow(FIRST, { only: /wget/ });
     });
   }
 
@@ -75,5 +82,5 @@ export async function bootFirstCluster() {
     return reader.type(step);
   }
 
-  return { machines, m1, m2, m3, n1, credentials, deb, reader, onCluster, procedure, assertHealthy };
+  return { machines, m1, m2, m3, n1, credentials, layer, reader, onCluster, procedure, assertHealthy };
 }

@@ -31,12 +31,15 @@ export class SystemdMachine {
   #container: Running | undefined;
   #init = 0;
   #boots = 0;
+  #layer: string | undefined;
 
-  constructor(name: MachineName, rack: Rack) {
+  /** The disk starts with the files of `layer`. */
+  constructor(name: MachineName, rack: Rack, layer?: string) {
     this.name = name;
     this.address = ADDRESSES[name];
     this.#rack = rack;
     this.#folder = join(rack.folder, name);
+    this.#layer = layer;
   }
 
   /** The command that opens a shell of `admin`, until the machine stops. */
@@ -80,13 +83,17 @@ export class SystemdMachine {
       clientAt('machines/root'),
       this.#folder,
       shared,
+      this.#layer ?? '',
     ]);
     this.#container = container;
     const wait = { timeoutMs: 120_000, everyMs: 200, about: () => container.output() + container.errors() };
     this.#init = await eventually(`systemd on ${this.name}`, () => findInit(container.pid), wait);
     const mac = `02:00:00:00:00:${this.address.replace(/.*\./, '').padStart(2, '0')}`;
     await this.#ip(`link add ${this.#port} master hub up type veth peer name eth0 address ${mac} netns ${this.#init}`);
-    await eventually(`the address of ${this.name}`, () => this.type('systemctl is-active link'), wait);
+    await eventually(`the address of ${this.name}`, () => this.type('systemctl is-active link'), {
+      ...wait,
+      maxEveryMs: 1000,
+    });
   }
 
   /** Cuts the power. The link goes first, so that no connection is closed. */
@@ -96,8 +103,9 @@ export class SystemdMachine {
     await this.#container?.exited;
   }
 
-  /** Deletes the disk of a machine that is off. Its next start is that of an empty one. */
-  erase(): Promise<void> {
+  /** Deletes the disk of a machine that is off. Its next start is that of a new one with the files of `layer`. */
+  erase(layer: string): Promise<void> {
+    this.#layer = layer;
     return rm(this.#folder, { recursive: true, maxRetries: 10 });
   }
 

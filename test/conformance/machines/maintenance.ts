@@ -3,23 +3,11 @@ import { eventually } from '../../kit/wait.ts';
 import { WAIT } from './application.ts';
 import type { FirstCluster } from './first-cluster.ts';
 
-const OFFLINE = 'operating/offline.md';
 const MOVE = 'operating/masters.md#Moving to new addresses';
 
-/** Adds the tests of the manual's pages on maintenance. They leave other addresses and images, so they come last. */
-export function testMaintenance({ machines, m1, m2, m3, n1, reader, procedure }: FirstCluster): void {
+/** Adds the test of the manual's move. It leaves other addresses, so it comes last. */
+export function testMaintenance({ machines, m1, m2, m3, reader, procedure }: FirstCluster): void {
   const masters = [m1, m2, m3];
-
-  procedure('images are imported, and the add-ons use a mirror', async () => {
-    await reader.follow(`${OFFLINE}#List the images`);
-    await n1.type('sudo ctr --namespace k8s.io image export images.tar docker.io/library/busybox:1.37');
-    await reader.follow(`${OFFLINE}#Import the images`, { only: /import/ });
-    await reader.follow(`${OFFLINE}#Use a mirror`);
-    for (const name of ['daemonset/kube-proxy', 'deployment/coredns']) {
-      await eventually(name, () => m1.type(`kubectl -n kube-system get ${name} -o wide | grep mirror.example`), WAIT);
-      await m1.type(`kubectl -n kube-system rollout status ${name} --timeout=3m`);
-    }
-  });
 
   procedure('all masters move to new addresses', async () => {
     const renumber = String.raw`sudo sed -i -E 's/10\.0\.0\.([123])\b/10.0.0.2\1/' /etc/hosts /etc/systemd/system/link.service

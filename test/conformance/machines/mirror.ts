@@ -1,10 +1,13 @@
 /** An imitation of the sites that `--install` downloads from, with real programs. */
 
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { buildOnce } from '../../kit/build-cache.ts';
 import { clientAt } from '../../kit/cluster.ts';
 import { output, run } from '../../kit/process.ts';
 import { KUBELET_UNIT, OUTSIDE } from './files.ts';
 import type { Rack } from './machine.ts';
+import { keyOnMachines } from './package.ts';
 
 export const MIRROR = `http://${OUTSIDE}`;
 /** Leaves a machine without the programs that the mirror has, except for runc. */
@@ -13,6 +16,7 @@ export const UNINSTALL =
 
 const SLOW = { timeoutMs: 600_000 };
 const ROOT = 'machines/root';
+const SCRIPT = 'test/conformance/machines/mirror.sh';
 
 /** Starts the server. Its file names are written out here, so that they test those of the table of components. */
 export function startMirror({ folder, outside }: Rack) {
@@ -30,10 +34,14 @@ export function startMirror({ folder, outside }: Rack) {
     /** Publishes a containerd of clients.sh, and returns its version. */
     async addContainerd(client = ROOT): Promise<string> {
       const version = await versionOf(`${client}/usr/bin/containerd`);
-      const script = `name=containerd-${version}-linux-$arch.tar.gz
+      const script = `arch=$(dpkg --print-architecture); name=containerd-${version}-linux-$arch.tar.gz
         tar -C ${clientAt(client)}/usr -c bin/containerd bin/containerd-shim-runc-v2 bin/ctr | gzip -1 > $name
         sha256sum $name > $name.sha256sum`;
-      return release('containerd/containerd', version, script);
+      const files = await buildOnce(
+        { name: `mirror-containerd-${basename(client)}`, key: keyOnMachines(script) },
+        (cwd) => output(run('sh', ['-ec', script], { ...SLOW, cwd })),
+      );
+      return release('containerd/containerd', version, `ln -s ${files}/* .`);
     },
     /** Publishes runc, and returns its version. */
     async addRunc(): Promise<string> {
@@ -42,8 +50,13 @@ export function startMirror({ folder, outside }: Rack) {
     },
     /** Replaces Kubernetes' packages and their key. */
     async addKubernetes(client = 'conda'): Promise<void> {
-      const args = [clientAt(ROOT), clientAt(`${client}/bin/kubelet`), `${site}/pkgs.k8s.io/core:/stable:/v1.34/deb`];
-      await output(run('bash', ['test/conformance/machines/mirror.sh', ...args], { ...SLOW, input: KUBELET_UNIT }));
+      const kubelet = `${client}/bin/kubelet`;
+      const key = keyOnMachines(readFileSync(SCRIPT, 'utf8'), KUBELET_UNIT, await versionOf(kubelet));
+      const files = await buildOnce({ name: `mirror-kubernetes-${client}`, key }, (target) =>
+        output(run('bash', [SCRIPT, clientAt(ROOT), clientAt(kubelet), target], { ...SLOW, input: KUBELET_UNIT })),
+      );
+      const place = `${site}/pkgs.k8s.io/core:/stable:/v1.34`;
+      await output(run('sh', ['-ec', `mkdir -p ${place}; ln -sfn ${files} ${place}/deb`]));
     },
   };
 }

@@ -18,12 +18,15 @@ export interface Machines extends Rack {
   close(): Promise<void>;
 }
 
-/** Boots empty machines. Needs root. */
-export async function bootMachines(names: readonly MachineName[]): Promise<Machines> {
+/** Boots machines, which are empty except for the layer that `layerOf` returns. Needs root. */
+export async function bootMachines(
+  names: readonly MachineName[],
+  layerOf?: (name: MachineName) => string | undefined,
+): Promise<Machines> {
   process.umask(0o022);
   const [folder, network, cgroup] = await Promise.all([temporaryFolder(), createNetwork(0), createCgroup()]);
   const rack = { outside: network.outside, folder: folder.path, shared: join(folder.path, 'shared'), cgroup };
-  const all = names.map((name) => new SystemdMachine(name, rack));
+  const all = names.map((name) => new SystemdMachine(name, rack, layerOf?.(name)));
   const close = async (): Promise<void> => {
     await network.close();
     const remove = () => output(run('find', [cgroup, '-depth', '-type', 'd', '-delete']));

@@ -54,7 +54,8 @@ export class Reader {
       named.map(async (machine) => {
         const { code, stderr, ...result } = await machine.attempt(inContainer(step.command, machine.name));
         // On a terminal, setup prints the output of this command by itself.
-        const advised = /add machines, run: (.*)/.exec(result.stdout)?.[1];
+        const isShown = step.shown.some((line) => line.includes('--join'));
+        const advised = isShown ? /add machines, run: (.*)/.exec(result.stdout)?.[1] : undefined;
         const stdout = result.stdout + (advised === undefined ? '' : await machine.type(advised));
         assertAsShown(step, stdout + stderr, code);
         this.transcript += stdout;

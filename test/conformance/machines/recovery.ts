@@ -9,7 +9,7 @@ const RECOVERY = 'backup/recovery.md';
 const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
 
 /** Adds the tests of the manual's pages on recovery. */
-export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, procedure }: FirstCluster): void {
+export function testRecovery({ machines, m1, m2, m3, credentials, layer, reader, procedure }: FirstCluster): void {
   // The next procedure has the same commands, and `conformance/recovery-pairs` joins a survivor without systemd.
   if (IS_RELEASE_RUN)
     procedure('two masters are lost, and blank machines join the survivor', async () => {
@@ -26,10 +26,11 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
       const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
       await eventually(`${machine.name} stops`, find, WAIT);
     }
-    await reinstall(m3);
-    await Promise.all(
-      [m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
-    );
+    await m3.powerOff();
+    await Promise.all([
+      replace(m3),
+      ...[m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
+    ]);
     await reader.follow(`${RECOVERY}#A master is lost`);
     await join(m3);
     await reader.follow(`${RECOVERY}#A disk is damaged`);
@@ -49,6 +50,10 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
 
   procedure('a blank machine restores the archive and then a snapshot, and the old masters join it', async () => {
     const key = m1.read('/etc/keelson/backup.key');
+    // Their clients' retries cost CPU time while there is no API. The worker's clients live through both restores.
+    const switchNodes = (verb: 'stop' | 'start') =>
+      Promise.all([m2, m3].map((machine) => machine.type(`sudo systemctl ${verb} kubelet keelson-balance`)));
+    if (!IS_RELEASE_RUN) await switchNodes('stop');
     await Promise.all([reinstall(m1), setAside(m2), setAside(m3)]);
     await m1.type('umask 077; cat > backup.key', key);
     await m1.type('umask 077; cat > s3.env', credentials.replaceAll(' ', '\n'));
@@ -59,6 +64,7 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     await reader.follow('backup/snapshots.md#Save');
     await Promise.all([m1, ...joiners].map(setAside));
     await reader.follow(`${RECOVERY}#From a snapshot`);
+    await switchNodes('start');
     for (const machine of [m2, m3]) await join(machine);
     await resumeControllers();
     await m1.type('sudo keelson config unset backup-url');
@@ -70,9 +76,13 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
 
   async function reinstall(machine: SystemdMachine): Promise<void> {
     await machine.powerOff();
-    await machine.erase();
+    await replace(machine);
+  }
+
+  /** Puts a blank machine with the package in the place of one that is off. */
+  async function replace(machine: SystemdMachine): Promise<void> {
+    await machine.erase(layer);
     await machine.powerOn();
-    await machine.type(`sudo apt-get install --yes ${deb}`);
   }
 
   function setAside({ name }: SystemdMachine): Promise<void> {

@@ -4,18 +4,20 @@ import { eventually } from '../../kit/wait.ts';
 import { WAIT } from './application.ts';
 import type { SystemdMachine } from './machine.ts';
 import { MIRROR, startMirror, UNINSTALL } from './mirror.ts';
-import { buildPackage, inContainer } from './package.ts';
+import { buildLayer, inContainer } from './package.ts';
 import { bootMachines } from './rack.ts';
+import { Reader } from './reader.ts';
 
 /** `keelson setup` apart from the first cluster's path. The tests build on each other. */
 
-const machines = await bootMachines(['m1', 'n1']);
+const layer = await buildLayer();
+const machines = await bootMachines(['m1', 'n1'], () => layer);
 after(() => machines.close());
 const [m1, n1] = [machines.get('m1'), machines.get('n1')];
-const deb = await buildPackage(machines);
-await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --install ${deb}`)));
 
-const FOUND = inContainer('sudo keelson setup master');
+const OFFLINE = 'operating/offline.md';
+/** `first-cluster.test.ts` sets up a master with several API-server processes. */
+const FOUND = inContainer('sudo keelson setup master', 'any');
 const filesOn = async (machine: SystemdMachine): Promise<readonly string[]> =>
   (
     await machine.type(
@@ -85,6 +87,28 @@ test('missing programs are reported, and installed from a mirror', async () => {
   assert.equal(status.capacity.pods, '50');
   assert.notEqual(status.allocatable.memory, status.capacity.memory);
   await eventually('the delay of a shutdown', () => n1.type('systemd-inhibit --list | grep kubelet'), WAIT);
+});
+
+test('a worker returns from a reboot', async () => {
+  await n1.reboot();
+  const bootId = (await n1.type('cat /proc/sys/kernel/random/boot_id')).trim();
+  const ready = `kubectl get node n1 -o jsonpath={..bootID} | grep ${bootId}; kubectl wait node/n1 --for=condition=Ready`;
+  await eventually('the node', () => m1.type(ready), WAIT);
+});
+
+test('images are imported, and the add-ons use a mirror', async () => {
+  const reader = new Reader(machines, '');
+  const image = 'docker.io/library/busybox:1.37';
+  await reader.follow(`${OFFLINE}#List the images`);
+  await m1.type(`sudo ctr --namespace k8s.io image export images.tar ${image}`);
+  await reader.follow(`${OFFLINE}#Import the images`, { only: /import/, names: { n1: 'm1' } });
+  await m1.type('rm -f images.tar');
+  await reader.follow(`${OFFLINE}#Use a mirror`);
+  for (const name of ['daemonset/kube-proxy', 'deployment/coredns']) {
+    await eventually(name, () => m1.type(`kubectl -n kube-system get ${name} -o wide | grep mirror.example`), WAIT);
+    await m1.type(`kubectl -n kube-system rollout status ${name} --timeout=3m`);
+  }
+  await m1.type('sudo keelson check --nodes n1');
 });
 
 test('an update gives the nodes new credentials, and needs a token only after a lockout', async () => {

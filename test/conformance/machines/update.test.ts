@@ -3,15 +3,17 @@ import { readFileSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { RECORD_FILE } from '../../../server/setup/places.ts';
 import { clientAt } from '../../kit/cluster.ts';
+import { variants } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { Application, WAIT } from './application.ts';
-import { startArgo } from './argo.ts';
+import { type Argo, startArgo } from './argo.ts';
 import { ALL_MASTERS_READY, SERVICE_FAULTS } from './faults.ts';
 import { CONTAINERD_DROP_IN, containerdDropIn } from './files.ts';
 import { reportGaps } from './gaps.ts';
 import { MIRROR, startMirror, UNINSTALL } from './mirror.ts';
-import { buildPackage, inContainer } from './package.ts';
+import { buildLayer, buildPackage, inContainer } from './package.ts';
 import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 
@@ -20,14 +22,15 @@ import { Reader } from './reader.ts';
  * build on each other.
  */
 
-const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
+const previous = await buildLayer('previous');
+const machines = await bootMachines(['m1', 'm2', 'm3', 'n1'], () => previous);
 after(() => machines.close());
 const [m1, m2, m3, n1] = [machines.get('m1'), machines.get('m2'), machines.get('m3'), machines.get('n1')];
 const mirror = startMirror(machines);
 const application = new Application(machines.all);
 const [deb] = await Promise.all([buildPackage(machines), setUpOldCluster()]);
 const [containerd, runc] = await Promise.all([mirror.addContainerd(), mirror.addRunc(), mirror.addKubernetes()]);
-const argo = await startArgo(machines, [m1, m2, m3]);
+let argo: Argo;
 
 const UPDATE = 'sudo keelson setup update';
 const VERSIONS = `--containerd-version ${containerd} --runc-version ${runc}`;
@@ -35,8 +38,6 @@ const STARTS = 'systemctl show --property=InvocationID keelson-server keelson-ba
 const PODS = 'kubectl get pods -l app=web -o jsonpath={..metadata.uid}{..restartCount}';
 const NODE = 'kubectl get node n1 -o wide --no-headers';
 const PROXY = 'kubectl -n kube-system get daemonset kube-proxy -o wide';
-
-test('Argo CD delivers a commit to the old cluster', () => argo.deliver('old'));
 
 test('a master installs a package only while the others are up', async () => {
   await m3.type('sudo systemctl stop keelson-server');
@@ -48,9 +49,13 @@ test('a master installs a package only while the others are up', async () => {
   await m3.type('sudo systemctl start keelson-server');
 });
 
-test('the masters get the new package, and keep their Pods', async (t) => {
+test('the application starts on the old cluster, and Argo CD delivers a commit to it', async () => {
   await m1.type('kubectl apply -f -', readFileSync('docs/start/web.yaml', 'utf8'));
-  await application.start(m1);
+  [argo] = await Promise.all([startArgo(machines, [m1, m2, m3]), application.start(m1)]);
+  await argo.deliver('old');
+});
+
+test('the masters get the new package, and keep their Pods', async (t) => {
   const before = await m1.type(PODS);
   assert.match(await m1.type(PROXY), /v1\.34\.0/);
   const reader = new Reader(machines, '');
@@ -64,6 +69,7 @@ test('the masters get the new package, and keep their Pods', async (t) => {
     }
   });
   reportGaps(t, gaps, 'upgrade');
+  assert.match(reader.transcript, /The master m1 is ready/);
   assert.equal(await m1.type(PODS), before);
   assert.doesNotMatch(await m1.type(PROXY), /v1\.34\.0/);
   assert.match((await m1.attempt('sudo keelson status')).stdout, /\bn1\b.*setup update/s);
@@ -107,7 +113,10 @@ test('a bad download and a disruption budget leave the worker in service', async
 
 test('the worker is drained, and gets a new kubelet, containerd and runc', async (t) => {
   const gaps = await application.measure(async () => {
-    assert.match(await n1.type(`${UPDATE} ${VERSIONS}`), /Draining the node.*n1 is up to date/s);
+    assert.match(
+      await n1.type(`${UPDATE} ${VERSIONS}`),
+      /Draining the node.*The worker n1 is ready.*n1 is up to date/s,
+    );
   });
   reportGaps(t, gaps, 'upgrade');
   assert.match(await m1.type(NODE), / Ready .* v1\.34\..*containerd:\/\/2\./);
@@ -139,20 +148,25 @@ test("a second update restarts nothing, and keeps the user's cordon", async () =
 /**
  * The worker gets the kubelet 1.33 and containerd 1.6 from the mirror, and has Debian's runc 1.1. kube-proxy has the
  * first patch of its release.
+ *
+ * The old release skips its checks of the nodes. The updates check the worker and the first master, and before a release
+ * all masters.
  */
 async function setUpOldCluster(): Promise<void> {
-  const old = await buildPackage(machines, 'previous');
+  const unchecked = (command: string): string => inContainer(command, 'any').replace(',Swap', '$&,Check');
   await copyFile(clientAt('node/usr/sbin/runc'), join(machines.shared, 'runc'));
-  await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --install ${old}`)));
   const [printed, oldContainerd] = await Promise.all([
-    m1.type(inContainer('sudo keelson setup master', 'any')),
+    m1.type(unchecked('sudo keelson setup master')),
     mirror.addContainerd('node'),
     mirror.addKubernetes('old-kubelet'),
     n1.type(`sudo tee ${CONTAINERD_DROP_IN}; ${UNINSTALL}; sudo cp /srv/runc /usr/sbin/`, containerdDropIn(2)),
   ]);
   await m1.type('kubectl -n kube-system set image daemonset/kube-proxy kube-proxy=registry.k8s.io/kube-proxy:v1.34.0');
-  const [master = '', worker] = (printed.match(/echo keelson.*/g) ?? []).map((line) => inContainer(line, 'any'));
+  const [master = '', worker] = (printed.match(/echo keelson.*/g) ?? []).map(unchecked);
   // The mirror has no runc yet, so the old one stays.
   const install = `--install --mirror ${MIRROR} --containerd-version ${oldContainerd}`;
   await Promise.all([m2.type(master), m3.type(master), n1.type(`${worker} ${install}`)]);
+  const forget = `record=$(sudo jq 'walk(if type == "array" then . - ["check"] else . end)' ${RECORD_FILE})
+    printf '%s\\n' "$record" | sudo tee ${RECORD_FILE}`;
+  await Promise.all([n1, ...variants([m1, m2, m3])].map((machine) => machine.type(forget)));
 }
