@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { readManual, stepsOf } from '../doc-steps.ts';
 import { S3_SECRET } from '../minio.ts';
 import { testAvailability } from './availability.ts';
@@ -63,4 +64,5 @@ onCluster('a repeated setup restarts nothing', async () => {
 testBreakages(cluster);
 testAvailability(cluster);
 testRecovery(cluster);
-testMaintenance(cluster);
+// `automation` moves masters without systemd.
+if (IS_RELEASE_RUN) testMaintenance(cluster);

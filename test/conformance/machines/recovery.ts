@@ -18,23 +18,25 @@ export function testRecovery({ machines, m1, m2, m3, credentials, layer, reader,
       for (const machine of [m2, m3]) await join(machine);
     });
 
-  procedure('two masters resume after a mistaken recovery, the third is replaced, and one is rebuilt', async () => {
-    await Promise.all([m1, m2].map((machine) => machine.powerOff()));
-    await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
-    for (const machine of [m1, m2]) {
-      await machine.powerOn();
-      const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
-      await eventually(`${machine.name} stops`, find, WAIT);
-    }
-    await m3.powerOff();
-    await Promise.all([
-      replace(m3),
-      ...[m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
-    ]);
-    await reader.follow(`${RECOVERY}#A master is lost`);
-    await join(m3);
-    await reader.follow(`${RECOVERY}#A disk is damaged`);
-  });
+  // `recovery-pairs`, `masters` and `real-life` run these commands without systemd.
+  if (IS_RELEASE_RUN)
+    procedure('two masters resume after a mistaken recovery, the third is replaced, and one is rebuilt', async () => {
+      await Promise.all([m1, m2].map((machine) => machine.powerOff()));
+      await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
+      for (const machine of [m1, m2]) {
+        await machine.powerOn();
+        const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
+        await eventually(`${machine.name} stops`, find, WAIT);
+      }
+      await m3.powerOff();
+      await Promise.all([
+        replace(m3),
+        ...[m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
+      ]);
+      await reader.follow(`${RECOVERY}#A master is lost`);
+      await join(m3);
+      await reader.follow(`${RECOVERY}#A disk is damaged`);
+    });
 
   // `setup.test.ts` replaces them on one master and a worker.
   if (IS_RELEASE_RUN)

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { RECORD_FILE } from '../../../server/setup/places.ts';
 import { clientAt } from '../../kit/cluster.ts';
-import { variants } from '../../kit/variants.ts';
+import { IS_RELEASE_RUN, variants } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { Application, WAIT } from './application.ts';
 import { type Argo, startArgo } from './argo.ts';
@@ -30,7 +30,8 @@ const mirror = startMirror(machines);
 const application = new Application(machines.all);
 const [deb] = await Promise.all([buildPackage(machines), setUpOldCluster()]);
 const [containerd, runc] = await Promise.all([mirror.addContainerd(), mirror.addRunc(), mirror.addKubernetes()]);
-let argo: Argo;
+/** It costs as much as a master, so it runs only before a release. */
+let argo: Argo | undefined;
 
 const UPDATE = 'sudo keelson setup update';
 const VERSIONS = `--containerd-version ${containerd} --runc-version ${runc}`;
@@ -49,10 +50,10 @@ test('a master installs a package only while the others are up', async () => {
   await m3.type('sudo systemctl start keelson-server');
 });
 
-test('the application starts on the old cluster, and Argo CD delivers a commit to it', async () => {
+test('the application starts on the old cluster', async () => {
   await m1.type('kubectl apply -f -', readFileSync('docs/start/web.yaml', 'utf8'));
-  [argo] = await Promise.all([startArgo(machines, [m1, m2, m3]), application.start(m1)]);
-  await argo.deliver('old');
+  [argo] = await Promise.all([IS_RELEASE_RUN ? startArgo(machines, [m1, m2, m3]) : undefined, application.start(m1)]);
+  await argo?.deliver('old');
 });
 
 test('the masters get the new package, and keep their Pods', async (t) => {
@@ -75,12 +76,14 @@ test('the masters get the new package, and keep their Pods', async (t) => {
   assert.match((await m1.attempt('sudo keelson status')).stdout, /\bn1\b.*setup update/s);
 });
 
-test('Argo CD delivers after the update, and while a master is cut from its peers', async (t) => {
-  t.after(() => argo.stop());
-  await argo.deliver('new');
-  await SERVICE_FAULTS['is cut from its peers'](m1, () => argo.deliver('cut'));
-  await eventually('all masters', () => n1.type(ALL_MASTERS_READY), WAIT);
-});
+if (IS_RELEASE_RUN)
+  test('Argo CD delivers after the update, and while a master is cut from its peers', async (t) => {
+    const running = argo ?? assert.fail('Argo CD has not started');
+    t.after(() => running.stop());
+    await running.deliver('new');
+    await SERVICE_FAULTS['is cut from its peers'](m1, () => running.deliver('cut'));
+    await eventually('all masters', () => n1.type(ALL_MASTERS_READY), WAIT);
+  });
 
 test('a bad download and a disruption budget leave the worker in service', async () => {
   await n1.type(`sudo dpkg --install ${deb}`);
