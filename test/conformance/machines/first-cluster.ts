@@ -5,13 +5,14 @@ import { variants } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { readManual, type Step, stepsOf } from '../doc-steps.ts';
 import { WAIT } from './application.ts';
+import type { MachineName } from './files.ts';
 import { buildLayer, buildPackage, hasFixedProcesses } from './package.ts';
 import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 import { startS3 } from './s3.ts';
 
 export const FIRST = 'start/first-cluster.md';
-const NAMES = ['m1', 'm2', 'm3', 'n1'] as const;
+const NAMES: readonly MachineName[] = ['m1', 'm2', 'm3', 'n1'];
 
 export type FirstCluster = Awaited<ReturnType<typeof bootFirstCluster>>;
 
