@@ -18,8 +18,8 @@ import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 
 /**
- * `keelson setup update` on machines that the previous release has set up, under an application and Argo CD. The tests
- * build on each other.
+ * `keelson setup update` on machines that the previous release has set up, under an application. The tests build
+ * on each other.
  */
 
 const previous = await buildLayer('previous');
