@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { LATEST_RELEASE, VERSIONS } from '../kit/releases.ts';
-import { variants } from '../kit/variants.ts';
+import { VERSIONS } from '../kit/releases.ts';
 import { FIXTURES, openFixture } from './master-directories/fixture.ts';
 
 test('every earlier release with masters has a commit and a fixture', () => {
@@ -16,6 +15,5 @@ test('every earlier release with masters has a commit and a fixture', () => {
   assert.deepEqual(readdirSync(FIXTURES).sort(), released.map((version) => `${version}.tar.br`).sort());
 });
 
-// The latest fixture has every kind of data, and the oldest lacks the most.
-for (const version of variants([LATEST_RELEASE, ...VERSIONS.slice(0, -1)], 2))
+for (const version of VERSIONS)
   test(`a master opens the directory of ${version} whole, and accepts writes`, () => openFixture(version));

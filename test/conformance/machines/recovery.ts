@@ -18,7 +18,7 @@ export function testRecovery({ machines, m1, m2, m3, credentials, layer, reader,
       for (const machine of [m2, m3]) await join(machine);
     });
 
-  // `recovery-pairs`, `masters` and `sudo` run these commands without systemd.
+  // `recovery-pairs` and `masters` resume and replace masters without systemd, and `sim-lives` rebuilds one.
   if (IS_RELEASE_RUN)
     procedure('two masters resume after a mistaken recovery, the third is replaced, and one is rebuilt', async () => {
       await Promise.all([m1, m2].map((machine) => machine.powerOff()));
