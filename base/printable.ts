@@ -8,7 +8,10 @@ export const printable = (line: string): string => line.replace(CONTROLS, (found
 export const printableProse = (text: string): string => printable(text.replaceAll('\n', ' '));
 
 /** Returns indented JSON in which all control characters of strings are escaped, not only those that JSON forbids. */
-export const printableJson = (value: unknown): string =>
-  JSON.stringify(value, undefined, 2).replace(CONTROLS, (found) =>
+export const printableJson = (
+  value: unknown,
+  write = (data: unknown, indent: number): string => JSON.stringify(data, undefined, indent),
+): string =>
+  write(value, 2).replace(CONTROLS, (found) =>
     found === '\n' ? found : `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );

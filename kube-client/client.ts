@@ -120,7 +120,8 @@ export class KubeClient {
   }
 }
 
-function parseResponse({ status, text }: HttpResponse): ApiAnswer {
+/** Parses the body of a response. */
+export function parseResponse({ status, text }: HttpResponse): ApiAnswer {
   try {
     return { status, body: JSON.parse(text) };
   } catch {

@@ -1,4 +1,5 @@
-import { type ApiAnswer, type KubeClient, successOf } from './client.ts';
+import { readJson } from '../apiserver/scheme/exact-json.ts';
+import { type ApiAnswer, type KubeClient, parseResponse, successOf } from './client.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';
 import { StatusError } from './status-error.ts';
 
@@ -14,13 +15,16 @@ export async function askPast(
   operation: 'history' | 'diff' | 'deleted' | 'undelete' | 'revert',
   parameters: PastParameters,
 ): Promise<unknown> {
-  const answer = await api.send({
+  const response = await api.sendForText({
     method: operation === 'undelete' ? 'POST' : 'GET',
     path: `/keelson/v1/${operation}?${searchOf(parameters)}`,
     // The attempts of a repeatable request are short, and reading the archive is not.
     repeatable: false,
     timeoutMs: KUBE_CLIENT_LIMITS.pastMs,
   });
+  // These reports have whole objects, whose integers can exceed a number.
+  if (response.status === 200 && (operation === 'history' || operation === 'diff')) return readJson(response.text);
+  const answer = parseResponse(response);
   if (isUnknownPath(answer))
     throw new StatusError(NO_HISTORY, "this API server has no history: it is not Keelson's, or is too old");
   return successOf(answer);

@@ -39,7 +39,7 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
   try {
     const copy = await withArchive(settings.archive, (archive) => attempt(archive, settings, scratch.path));
     if (copy instanceof ArchiveError) {
-      print({ data: { ok: false, problems: [copy.message] }, lines: verdictLines([copy.message]) });
+      print({ data: { ok: false, problems: [copy.message] }, lines: verdictLines({ problems: [copy.message] }) });
       return EXIT.failure;
     }
     const left = await withArchive(settings.archive, findLastDeparture);
@@ -123,14 +123,14 @@ function reportLeft(drill: Drill, left: Departure, settings: DrillSettings): Rep
   return { ...report, data: { ...report.data, left: departureData(left) } };
 }
 
-function reportOf({ point, ...drill }: Drill, verdict = verdictLines(drill.problems)): Report {
+function reportOf({ point, ...drill }: Drill, verdict = verdictLines(drill)): Report {
   const { timeline, keys, objects, certificates, problems, warnings, tookMs } = drill;
   return {
     data: { ok: problems.length === 0, ...pointData(point), ...drill },
     lines: [
       `Restored ${pointText(point)} of timeline ${timeline} in ${(tookMs / 1000).toFixed(1)} s: ${counted(keys, 'key')}.`,
       `The state hash matches. Read ${counted(objects, 'Kubernetes object')}.`,
-      CERTIFICATES[certificates],
+      drill.isRecording ? 'The archive is a recording, for history, diff and fork.' : CERTIFICATES[certificates],
       ...(drill.plan === undefined ? [] : describePlan(drill.plan)),
       ...warnings.map((warning) => `Warning: ${warning}`),
       ...verdict,
@@ -139,7 +139,9 @@ function reportOf({ point, ...drill }: Drill, verdict = verdictLines(drill.probl
   };
 }
 
-const verdictLines = (problems: readonly string[]): readonly string[] => [
+const verdictLines = ({ problems, isRecording }: Pick<Drill, 'problems' | 'isRecording'>): readonly string[] => [
   ...problems.map((problem) => `Problem: ${problem}`),
-  problems.length === 0 ? 'The restore works.' : 'The restore would NOT work.',
+  isRecording
+    ? `The recorded objects can${problems.length === 0 ? '' : ' NOT all'} be read.`
+    : `The restore ${problems.length === 0 ? 'works' : 'would NOT work'}.`,
 ];

@@ -1,5 +1,5 @@
 import { ApiError } from '../../apiserver/errors.ts';
-import { writeJson } from '../../apiserver/scheme/exact-json.ts';
+import { readJson, writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { JsonObject } from '../../apiserver/scheme/json.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -71,8 +71,8 @@ function sourceOf(reader: ArchiveReader, namespace: string): PastSource {
       const { group = '', resource = '', namespace = '', name = '' } = parameters;
       const named = { group, resource, namespace, name };
       const report = await reader.read({ operation, named, parameters: searchOf(parameters) });
-      // The objects get the form that a server's response has, in which large integers are plain numbers.
-      return JSON.parse(writeJson(report as JsonObject));
+      // The objects get the form that a server's response has.
+      return readJson(writeJson(report as JsonObject));
     },
   };
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import { diffHunks } from '../../base/line-diff.ts';
 import { KUBE_CLIENT_LIMITS } from '../limits.ts';
 import type { StoredObject } from './stored-object.ts';
@@ -37,7 +38,7 @@ function compare(before: unknown, after: unknown, path: string, changes: Change[
       compare(old.get(label), now.get(label), `${path}[${label}]`, changes);
     return;
   }
-  const [oldText = '', text = ''] = [before, after].map((value): string | undefined => JSON.stringify(value));
+  const [oldText = '', text = ''] = [before, after].map((value): string | undefined => writeJson(value));
   const isLong =
     oldText !== '' && text !== '' && Math.max(oldText.length, text.length) > KUBE_CLIENT_LIMITS.maxValueLength;
   changes.push({
@@ -65,7 +66,7 @@ function byLabel(list: unknown): ReadonlyMap<string, unknown> | undefined {
 
 function changedLines(before: unknown, after: unknown): readonly string[] {
   const linesOf = (value: unknown): readonly string[] =>
-    (typeof value === 'string' ? value : JSON.stringify(value, null, 1)).split('\n');
+    (typeof value === 'string' ? value : writeJson(value, 1)).split('\n');
   const old = linesOf(before);
   const now = linesOf(after);
   const lines = diffHunks(old, now)

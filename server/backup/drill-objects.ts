@@ -49,6 +49,7 @@ export interface ReadObjects {
   readonly release: Release;
   /** Whether masters wrote the store. */
   readonly isOfMasters: boolean;
+  readonly isRecording: boolean;
   /** The number of objects that were read. */
   readonly objects: number;
   readonly problems: readonly string[];
@@ -75,6 +76,7 @@ export async function readObjects(values: Pick<BackendValues, 'under'>, known: K
     stored,
     release,
     isOfMasters,
+    isRecording: recording !== undefined,
     objects: objects - findings.length,
     problems: [
       ...(RELEASES.includes(release) ? [] : [`this Keelson cannot serve the cluster's Kubernetes ${release}`]),

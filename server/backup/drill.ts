@@ -50,6 +50,8 @@ export interface Drill extends DrillResult {
   readonly keys: number;
   /** The kind of server whose certificates and keys the archive has. */
   readonly certificates: CertDirectory['layout'] | 'none';
+  /** Set if the objects were recorded through the Kubernetes API, so that there is no store to restore. */
+  readonly isRecording?: true;
   /** How a master would begin its generation. Absent without the keys of masters. */
   readonly plan?: PlanSummary | undefined;
   /** What does not prevent a restore, but should be known. */
@@ -123,6 +125,7 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
     keys,
     objects: read.objects,
     certificates: layoutOf(files) ?? 'none',
+    ...(read.isRecording && { isRecording: true }),
     plan: start && summarizePlan(start.plan),
     problems: [
       ...(keys === restored.keys ? [] : [`the restored store has ${keys} keys, but the cluster had ${restored.keys}`]),

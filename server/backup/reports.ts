@@ -12,6 +12,7 @@ import { sizeText } from '../../base/size-text.ts';
 import { progressOf, TERMINAL, whileWaiting } from '../archive/progress.ts';
 import { replaySpace } from '../archive/replay-space.ts';
 import { departureData, describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
+import { isRecorded } from '../recording/format.ts';
 
 /** The result of a command, for `-o json` and as text. */
 export interface Report {
@@ -100,6 +101,9 @@ export async function verifyReport(archive: Archive, timeline: number | undefine
   const notes = [
     ...(isSound ? mixed : []),
     ...listedNotes(chosen),
+    ...(chosen.some((each) => isRecorded(each.timeline))
+      ? ['keelson backup drill names what the recording lacks']
+      : []),
     ...(left === undefined ? [] : [describeDeparture(left)]),
   ];
   const sound = left === undefined ? 'The archive is sound.' : 'The archive is sound, but the cluster has left it.';

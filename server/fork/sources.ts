@@ -28,7 +28,8 @@ import { type BackendValues, indexValues } from '../archive/current-values.ts';
 import { withArchive } from '../archive/open.ts';
 import { replaySpace } from '../archive/replay-space.ts';
 import { findStorage } from '../backup/drill-objects.ts';
-import type { Recording } from '../recording/format.ts';
+import { isRecorded, type Period, type Recording } from '../recording/format.ts';
+import { readLastPeriods } from '../recording/last-periods.ts';
 import { describeLacks, includes } from '../recording/notes.ts';
 import { isOmitted } from '../recording/omissions.ts';
 import { type ForkImage, ImageBuilder } from './image.ts';
@@ -100,13 +101,18 @@ function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
   return withArchive(settings, async (archive) => {
     const plan = await planRestore(archive, target, flags.get('timeline'));
     const files = await newestFiles(archive, plan.listing.timeline);
+    const isPast = isRecorded(plan.listing.timeline) && target.type !== 'latest';
+    const known = isPast ? await readLastPeriods(archive) : undefined;
     const { open, memoryLimitBytes } = replaySpace();
     builder.gaps.push(...plan.warnings);
     await fromAnyBase(plan, async (base) => {
       const backend = await open(bytesToRead(plan, base));
       try {
-        await restoreInto(plan, base, { archive, backend, raiseTo: undefined, dropAuth: true, memoryLimitBytes });
-        await readStore(await indexValues(backend), builder, { flags, files });
+        const options = { archive, backend, raiseTo: undefined, dropAuth: true, memoryLimitBytes };
+        const { point } = await restoreInto(plan, base, options);
+        const atMs = target.type === 'time' ? target.timeMs : point.timeMs;
+        const unseen = known?.filter(({ fromMs, toMs = atMs }) => fromMs <= atMs && atMs <= toMs);
+        await readStore(await indexValues(backend), builder, { flags, files, unseen });
       } finally {
         await backend.close();
       }
@@ -122,7 +128,13 @@ async function readStore(
     flags,
     files,
     local,
-  }: { readonly local?: Partial<CheckOptions>; readonly flags: SourceFlags; readonly files: Files },
+    unseen,
+  }: {
+    readonly local?: Partial<CheckOptions>;
+    readonly flags: SourceFlags;
+    readonly files: Files;
+    readonly unseen?: readonly Period[] | undefined;
+  },
 ): Promise<void> {
   const given: Partial<CheckOptions> = {
     ...local,
@@ -146,12 +158,15 @@ async function readStore(
     });
     if (plain !== undefined) builder.add(definition, plain);
   }
-  if (recording !== undefined) noteRecording(recording, builder);
+  if (recording !== undefined) noteRecording(recording, builder, unseen);
 }
 
-/** Adds what a recording lacks at its point. */
-function noteRecording(recording: Recording, builder: ImageBuilder): void {
-  const lasting = recording.unseen.filter(({ toMs }) => toMs === undefined);
+/** Adds what a recording lacks at its point. `lasting` are the unseen periods that include the point. */
+function noteRecording(
+  recording: Recording,
+  builder: ImageBuilder,
+  lasting: readonly Period[] = recording.unseen.filter(({ toMs }) => toMs === undefined),
+): void {
   builder.release = recording.release;
   builder.hadReplacedSecrets = recording.omissions.secretValues;
   for (const clause of describeLacks({ ...recording, unseen: lasting }, {}))

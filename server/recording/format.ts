@@ -1,5 +1,6 @@
 /** The stored form of a recording. The README describes it. */
 
+import { createHash } from 'node:crypto';
 import { aesGcm } from '../../apiserver/store/encryption/ciphers.ts';
 import { firstOf, identity, type ValueTransformer } from '../../apiserver/store/encryption/transformer.ts';
 import type { Timeline } from '../../backup/archive.ts';
@@ -8,9 +9,9 @@ import { utf8Text } from '../../base/bytes.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 
 export const OBJECTS_PREFIX = '/registry';
-export const RECORDING_KEY = '/keelson/recording/state';
+export const RECORDING_KEY = '/recording/state';
 /** The name of a resource follows. */
-export const POSITIONS_PREFIX = '/keelson/recording/positions/';
+export const POSITIONS_PREFIX = '/recording/positions/';
 /** The archived file with the key of secret objects. */
 export const KEY_FILE = 'recording/data.key';
 /** Marks a Secret whose values were not recorded. */
@@ -46,7 +47,6 @@ export interface Recording {
   /** The cluster's version, such as `v1.34.3`. */
   readonly release: string;
   readonly omissions: Omissions;
-  readonly omittedSinceMs: number;
   readonly unseen: readonly Period[];
 }
 
@@ -58,8 +58,18 @@ export interface Position {
   readonly version: string;
 }
 
-/** Returns the `cluster` of the timelines of the cluster whose kube-system has this UID. */
-export const clusterName = (uid: string): string => CLUSTER_PREFIX + uid;
+/**
+ * Returns the `cluster` of the timelines of the cluster whose kube-system has this UID. It differs for other omissions,
+ * because a reader that went across such timelines would take the omitted objects for deleted.
+ */
+export function clusterName(uid: string, omissions: Omissions): string {
+  const { namespaces, resources, secretValues } = omissions;
+  const digest = createHash('sha256').update(JSON.stringify([namespaces, resources, secretValues]));
+  return `${CLUSTER_PREFIX}${uid}-${digest.digest('hex').slice(0, 8)}`;
+}
+
+export const isOfCluster = ({ cluster }: Timeline, uid: string): boolean =>
+  cluster.startsWith(`${CLUSTER_PREFIX}${uid}-`);
 
 export const isRecorded = ({ cluster }: Pick<Timeline, 'cluster'>): boolean => cluster.startsWith(CLUSTER_PREFIX);
 

@@ -27,6 +27,10 @@ export const RECORDING_LIMITS = {
   batchKeys: 100,
   batchBytes: MIB,
   writeMs: 120_000,
+  /** The longest pause between two uploads, by which a second process notices the first. */
+  heartbeatMs: 10_000,
+  /** How long the watches wait for a timeline's first base, before which a change would leave no history. */
+  firstBaseMs: 10_000,
   /** How often the positions of quiet resources are saved. */
   checkpointMs: 60_000,
   /** The changes of the coverage within this time are one write. */

@@ -5,6 +5,11 @@ import { isCopy, isSecret } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { ALL, type Omissions, VALUES_OMITTED } from './format.ts';
 
+/** A shorter value may be in an annotation by chance. */
+const MIN_COPY = 5;
+
+const decoded = (base64: string): string => Buffer.from(base64, 'base64').toString().trim();
+
 /** Returns the name that stands for all resources of a group. */
 export const wholeGroup = (group: string): string => `${ALL}.${group}`;
 
@@ -22,7 +27,10 @@ export function recordedForm(object: StoredObject, omissions: Omissions): Stored
 
 /** Keeps the names of the values. */
 function withoutValues(object: StoredObject): StoredObject {
-  const kept = Object.entries(object.metadata['annotations'] ?? {}).filter(([name, text]) => !isCopy(name, text));
+  const values = Object.values(object['data'] ?? {}).flatMap((value) => [String(value), decoded(String(value))]);
+  const repeats = (text: string): boolean => values.some((value) => value.length >= MIN_COPY && text.includes(value));
+  const all = Object.entries(object.metadata['annotations'] ?? {});
+  const kept = all.filter(([name, text]) => !isCopy(name, text) && !repeats(String(text)));
   const annotations = { ...Object.fromEntries(kept), [VALUES_OMITTED]: 'true' };
   const emptied = ['data', 'binaryData'].flatMap((field) =>
     object[field] ? [[field, Object.fromEntries(Object.keys(object[field]).map((name) => [name, '']))]] : [],

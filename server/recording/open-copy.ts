@@ -6,15 +6,19 @@ import { rm } from 'node:fs/promises';
 import type { Archive, Timeline } from '../../backup/archive.ts';
 import { headOf } from '../../backup/chains.ts';
 import type { Point } from '../../backup/format/names.ts';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { planRestore } from '../../backup/read/plan.ts';
 import { bytesToRead, fromAnyBase, raiseRows, restoreInto } from '../../backup/read/restore.ts';
+import { findRunningSource } from '../../backup/read/source.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { copyIo } from '../archive/copy-member.ts';
-import { clusterName, FIRST_REVISION, isRecorded } from './format.ts';
+import { FIRST_REVISION, isOfCluster, isRecorded } from './format.ts';
+import { RECORDING_LIMITS } from './limits.ts';
 
 /** The end of an archive. */
 export interface ArchiveEnd {
@@ -22,8 +26,8 @@ export interface ArchiveEnd {
   readonly timeline: Timeline | undefined;
   /** Whether that is one of this cluster. */
   readonly isOwn: boolean;
-  /** The last point of any timeline. */
-  readonly head: Point | undefined;
+  /** The last point of any timeline, and whether that is a state of this cluster. */
+  readonly head: (Point & { readonly isOwn: boolean }) | undefined;
 }
 
 /** Errors: UsageError if the archive belongs to another cluster, and the user has not accepted that; ArchiveError. */
@@ -33,7 +37,7 @@ export async function findEnd(
 ): Promise<ArchiveEnd> {
   const timelines = await archive.timelines();
   const timeline = timelines.at(-1);
-  const isOwn = timeline?.cluster === clusterName(uid);
+  const isOwn = timeline !== undefined && isOfCluster(timeline, uid);
   if (timeline !== undefined && !isRecorded(timeline))
     throw new UsageError('the archive has the backup of a store: give the recording its own --backup-url');
   if (timeline !== undefined && !isOwn && afterTimeline !== timeline.number)
@@ -42,9 +46,18 @@ export async function findEnd(
     );
   for (const each of timelines.toReversed()) {
     const head = headOf(await archive.list(each, (bases) => bases.at(-1)));
-    if (head !== undefined) return { timeline, isOwn, head };
+    if (head !== undefined) return { timeline, isOwn, head: { ...head, isOwn: isOfCluster(each, uid) } };
   }
   return { timeline, isOwn, head: undefined };
+}
+
+/** Watches the archive for a heartbeat. Errors: UsageError if another process records the cluster; ArchiveError. */
+export async function rejectRival(archive: Archive, { timeline, isOwn }: ArchiveEnd): Promise<void> {
+  const quietMs = RECORDING_LIMITS.heartbeatMs + CLOCK_LIMITS.uploadMs;
+  const includes = ({ number }: Timeline): boolean => number >= (timeline?.number ?? 0);
+  const running = isOwn ? await findRunningSource(archive, { clock: nodeClock, quietMs, includes }) : undefined;
+  if (running !== undefined)
+    throw new UsageError(`another process records this cluster in timeline ${running} of the archive: stop it first`);
 }
 
 export const hasCopy = ({ dataDir }: MemberConfig): boolean => existsSync(dataDir);
@@ -60,9 +73,9 @@ export async function createCopy(config: MemberConfig, archive: Archive, end: Ar
   const found = (neededBytes: number, load: (backend: Backend) => Promise<unknown>): Promise<unknown> =>
     restoreRows(config, copyIo(), { token: randomUUID(), neededBytes, load });
   await discardCopy(config);
-  const plan = end.isOwn && end.head !== undefined ? await planRestore(archive, { type: 'latest' }) : undefined;
-  if (plan === undefined || plan.listing.timeline.cluster !== end.timeline?.cluster)
+  if (!end.isOwn || end.head?.isOwn !== true)
     return void (await found(0, (backend) => backend.write(raiseRows(raiseTo), { sync: true })));
+  const plan = await planRestore(archive, { type: 'latest' });
   const options = { archive, raiseTo, dropAuth: true, memoryLimitBytes: memoryLimitBytes() };
   await fromAnyBase(plan, (base) =>
     found(bytesToRead(plan, base), (backend) => restoreInto(plan, base, { ...options, backend })),

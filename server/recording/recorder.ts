@@ -28,6 +28,8 @@ export interface RecorderOptions {
   readonly isReplacing: boolean;
   /** Why and since when nothing was recorded, unless this is the beginning. */
   readonly interruption: Lapse | undefined;
+  /** Reports whether the archive has a state of the copy. */
+  hasBase(): boolean;
   readonly health: SourceHealth;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -139,8 +141,10 @@ export class Recorder {
   }
 
   async #followDiscovery(): Promise<void> {
-    const { discoveryMs, probeMs, soonMs } = RECORDING_LIMITS;
-    const { clock } = this.#options;
+    const { discoveryMs, firstBaseMs, probeMs, soonMs } = RECORDING_LIMITS;
+    const { clock, isReplacing, hasBase } = this.#options;
+    const untilMs = clock.nowMs() + (isReplacing ? 0 : firstBaseMs);
+    while (!hasBase() && clock.nowMs() < untilMs && !this.#ending.signal.aborted) await sleep(clock, soonMs);
     while (!this.#ending.signal.aborted) {
       this.#isDiscoveryDue = false;
       const failure = await this.#discover().catch((error: unknown) => {

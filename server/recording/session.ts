@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Files, newestFiles } from '../../backup/files.ts';
 import { OutOfStep } from '../../backup/mirror.ts';
 import type { SourceHealth } from '../../backup/source-health.ts';
-import { Archiver, type ArchiverOptions } from '../../backup/write/archiver.ts';
+import { Archiver } from '../../backup/write/archiver.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Logger } from '../../io/interfaces.ts';
@@ -14,9 +14,10 @@ import { copyConfig, copyIo } from '../archive/copy-member.ts';
 import { openArchive, withArchive } from '../archive/open.ts';
 import type { RecordedCluster } from './cluster.ts';
 import { Copy } from './copy.ts';
-import { ALL, clusterName, KEY_FILE, type Omissions, type Recording, readRecording, transformerOf } from './format.ts';
-import { describeOmissions, isNamedBy } from './omissions.ts';
-import { type ArchiveEnd, createCopy, discardCopy, findEnd, hasCopy } from './open-copy.ts';
+import { clusterName, KEY_FILE, type Omissions, type Recording, readRecording, transformerOf } from './format.ts';
+import { RECORDING_LIMITS } from './limits.ts';
+import { isNamedBy } from './omissions.ts';
+import { type ArchiveEnd, createCopy, discardCopy, findEnd, hasCopy, rejectRival } from './open-copy.ts';
 import { Recorder } from './recorder.ts';
 
 export interface SessionOptions {
@@ -30,7 +31,6 @@ export interface SessionOptions {
   readonly health: SourceHealth;
   readonly logger: Logger;
   readonly signal: AbortSignal;
-  readonly archiverLimits?: ArchiverOptions['limits'];
   /** Called when the recording begins. */
   onStart(parts: { readonly archiver: Archiver; readonly recorder: Recorder }): void;
 }
@@ -76,7 +76,7 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
       );
     const found = await findEnd(archive, { uid, afterTimeline: options.afterTimeline });
     const isMissing = !found.isOwn || !hasCopy(config);
-    if (isMissing) await createCopy(config, archive, found);
+    if (isMissing) await rejectRival(archive, found).then(() => createCopy(config, archive, found));
     const archived = found.isOwn && found.timeline ? await newestFiles(archive, found.timeline) : new Map();
     return { end: found, files: archived, isNew: isMissing };
   });
@@ -89,11 +89,11 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
   const archiver: Archiver = new Archiver(member, {
     archive,
     logger,
-    cluster: clusterName(uid),
+    cluster: clusterName(uid, omissions),
     writer: () => recording && { id: recording.generation, parent: end.timeline?.id },
     files: async () => keys,
     needsKey: options.archive.needsKey,
-    ...(options.archiverLimits && { limits: options.archiverLimits }),
+    limits: { heartbeatMs: RECORDING_LIMITS.heartbeatMs },
     // Any object records that the cluster had its state at that time. Without contact, only writes are uploaded.
     isPaused: () =>
       recorder?.mayBeArchived !== true || (!health.isCurrent && archiver.status().revision === member.machine.revision),
@@ -108,10 +108,12 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
     if (isStale) return 'stale-copy';
     const lacksKey = archive.isEncrypted && keys !== files;
     const isReplacing = options.isOutOfStep || lacksKey || !isDeepStrictEqual(earlier?.omissions, omissions);
-    recording = continueRecording(earlier, { omissions, beginsTimeline: isNew || isReplacing });
+    const generation = earlier === undefined || isNew || isReplacing ? randomUUID() : earlier.generation;
+    recording = { release: '', unseen: [], ...earlier, generation, omissions };
     const interruption = earlier && describeInterruption(end, options);
-    const clock = nodeClock;
-    recorder = new Recorder({ cluster, uid, copy, recording, isReplacing, interruption, health, clock, logger });
+    const hasBase = (): boolean => archiver.status().revision > 0;
+    const parts = { cluster, copy, health, logger, clock: nodeClock };
+    recorder = new Recorder({ ...parts, uid, recording, isReplacing, interruption, hasBase });
     options.onStart({ archiver, recorder });
     await recorder.run(signal);
     return 'stopped';
@@ -124,26 +126,6 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
     await archiver.close();
     if (isStale) await discardCopy(config);
   }
-}
-
-/** Returns the state with which a session begins. What earlier sessions have left out stays known. */
-function continueRecording(
-  earlier: Recording | undefined,
-  { omissions, beginsTimeline }: { readonly omissions: Omissions; readonly beginsTimeline: boolean },
-): Recording {
-  const nowMs = Math.floor(nodeClock.wallMs());
-  const generation = earlier === undefined || beginsTimeline ? randomUUID() : earlier.generation;
-  if (earlier === undefined) return { generation, release: '', omissions, omittedSinceMs: nowMs, unseen: [] };
-  if (isDeepStrictEqual(earlier.omissions, omissions)) return { ...earlier, generation };
-  const omitted = describeOmissions(earlier.omissions);
-  const period = {
-    resources: [ALL],
-    fromMs: earlier.omittedSinceMs,
-    toMs: nowMs,
-    reason: `the recording left out ${omitted}`,
-  };
-  const unseen = omitted === '' ? earlier.unseen : [...earlier.unseen, period];
-  return { ...earlier, generation, omissions, omittedSinceMs: nowMs, unseen };
 }
 
 function describeInterruption({ head }: ArchiveEnd, { isOutOfStep }: SessionOptions) {

@@ -37,8 +37,17 @@ test('the periods of a recording are bounded, and cover every moment at which a 
 
 test('without the values of Secrets, their copies and the releases of Helm are left out too', () => {
   const omissions = { namespaces: [], resources: [], secretValues: true };
-  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"a":"word"}}', team: 'shop' };
-  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db', annotations }, data: { a: 'word' } };
+  const annotations = {
+    'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"a":"word"}}',
+    team: 'shop',
+    url: 'db://app:hunter2@host',
+  };
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'db', annotations },
+    data: { a: btoa('hunter2') },
+  };
   assert.deepEqual(recordedForm(secret, omissions), {
     ...secret,
     metadata: { name: 'db', annotations: { team: 'shop', 'backup.keelson/values-omitted': 'true' } },

@@ -119,7 +119,7 @@ export class KubeApi {
     this.#url = `https://127.0.0.1:${port}`;
   }
 
-  async call(method: string, path: string, body?: object): Promise<Answer> {
+  async call(method: string, path: string, body?: object | string): Promise<Answer> {
     const { status, headers, text } = await this.#connections.send({
       url: this.#url + path,
       method,

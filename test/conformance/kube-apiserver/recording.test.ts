@@ -16,6 +16,7 @@ import { KUBE_APISERVER, KubeApi } from './kit.ts';
 
 const SHOP = '/api/v1/namespaces/shop';
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const ORDERS = '/apis/acme.io/v1/namespaces/shop/orders';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases';
 const PASSWORD = randomBytes(24).toString('base64');
@@ -44,7 +45,7 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
   const untilHealth = (pattern: RegExp) =>
     eventually(`${pattern}`, async () => pattern.test(await (await fetch(healthUrl)).text()), { ...WAIT, about });
 
-  async function write(method: string, path: string, body?: object): Promise<void> {
+  async function write(method: string, path: string, body?: object | string): Promise<void> {
     const { status, body: response } = await api.call(method, path, body);
     assert.ok(status < 300, response.message);
   }
@@ -135,21 +136,33 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
   it('follows a CRD that comes and goes', async () => {
     await write('POST', CRDS, crd('orders', 'Order'));
     const order = { apiVersion: 'acme.io/v1', kind: 'Order', metadata: { name: 'first' }, anything: 7 };
-    const create = () => write('POST', '/apis/acme.io/v1/namespaces/shop/orders', order).then(() => true);
+    const create = () => write('POST', ORDERS, order).then(() => true);
     await eventually('orders are served', create, WAIT);
     await untilShown('order/first', /created/);
+    const { metadata } = (await api.call('GET', `${ORDERS}/first`)).body;
+    const large = JSON.stringify({ ...order, metadata }).replace('"anything":7', '"anything":9007199254740993');
+    await write('PUT', `${ORDERS}/first`, large);
+    await untilShown('order/first', /7 -> 9007199254740993/);
     await write('DELETE', `${CRDS}/orders.acme.io`);
     await untilShown('order/first', /deleted/);
     await untilHealth(/"health":"true"/);
   });
 
   it('misses no version after a kill, with its directory or only with the archive', async () => {
+    // With writes, the first process uploads often enough even on a busy machine.
+    const busy = { metadata: { generateName: 'busy-' } };
+    const writer = setInterval(() => void api.call('POST', '/api/v1/namespaces/private/configmaps', busy), 500);
+    const second = await keelson(...followArgs(), `--data-dir=${at('second')}`).finally(() => clearInterval(writer));
+    assert.deepEqual([second.code, /another process records/.test(second.stderr)], [2, true], second.stderr);
     await follower.stop('SIGKILL');
     for (const colour of ['black', 'white']) await paint(colour);
+    const inGap = new Date().toISOString();
     follow();
-    const text = await untilShown('cm/paint', /"black" -> "white"\n.*"blue" -> "black"\n/);
-    assert.match(text, /changes of configmaps from .* at a later time: the recording was stopped/);
+    await untilShown('cm/paint', /"black" -> "white"\n.*"blue" -> "black"\n/);
+    await untilShown('cm/paint', /changes of configmaps from .* at a later time: the recording was stopped/);
     assert.equal(await timelines(), 1);
+    const { notes } = await readFork(new Map([...named(), ['at', inGap]]));
+    assert.match(notes.join('\n'), /^Changes of any resource from .* the recording was stopped/m);
     assert.equal(await follower.stop(), 0);
     await rm(at('copy'), { recursive: true });
     await paint('grey');
@@ -196,7 +209,7 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
       'deleted  configmaps/later-0',
       'changed  configmaps/paint',
     ]);
-    assert.match(text, /changes of any resource from .* are missing/);
+    assert.match(text, /changes of any resource .*are missing/);
     await assert.rejects(
       diff({ ...options(), since: metadata?.resourceVersion ?? '' }),
       /not the cluster's resourceVersions/,
@@ -211,7 +224,7 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
     assert.ok(entries.get('/registry/secrets/shop/kept')?.json.includes(PASSWORD));
     assert.match(sourceRelease ?? '', /1\.3\d/);
     await output(keelson('backup', 'verify'));
-    await output(keelson('backup', 'drill'));
+    assert.match(await output(keelson('backup', 'drill')), /The recorded objects can be read/);
     const { code, stderr } = await keelson('backup', 'restore', '--latest', `--data-dir=${at('restored')}`);
     assert.deepEqual([code, /has no store to restore/.test(stderr)], [2, true], stderr);
   });
@@ -227,5 +240,6 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
       [],
     );
     assert.match(notes.join('\n'), /The recording leaves out/);
+    await assert.rejects(historyOf('cm/diary', { namespace: 'private' }), /not found; .* only with --timeline/);
   });
 });
