@@ -49,7 +49,7 @@ test('declared members survive the steps of a chart', async () => {
 });
 
 test('fixed seeds, and before a release fresh seeds of its commit', async () => {
-  const seeds = variants([...FIXED_SEEDS, ...freshSeeds(process.cwd(), 200)], FIXED_SEEDS.length);
+  const seeds = variants([...FIXED_SEEDS, ...freshSeeds(process.cwd(), 200)], 8);
   let acknowledged = 0;
   for (const seed of seeds) {
     const report = await runSeed(seed);

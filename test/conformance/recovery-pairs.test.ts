@@ -15,8 +15,8 @@ import { observeRevokingPage } from './recovery-pairs/revoking-page.ts';
 import { createNode, observeScheduler } from './recovery-pairs/scheduler.ts';
 
 /**
- * Takes three masters through each command that begins a generation, and before a release through every ordered pair
- * of them. Masters are costly, so several observers share them. The tests build on each other.
+ * Takes three masters through a recovery and a restore, and before a release through every ordered pair of the commands
+ * that begin a generation. Masters are costly, so several observers share them. The tests build on each other.
  */
 
 const installation = await createInstallation(3, [
@@ -59,7 +59,7 @@ const COMMANDS = {
 
 /** A de Bruijn sequence, in which each of the 16 pairs occurs once. */
 const ALL_PAIRS = '00102031121322330';
-const SEQUENCE = [...(IS_RELEASE_RUN ? ALL_PAIRS : '0123')].map(
+const SEQUENCE = [...(IS_RELEASE_RUN ? ALL_PAIRS : '01')].map(
   (digit) => (['recover', 'restore', 'snapshot', 'resume'] as const)[Number(digit)] ?? 'recover',
 );
 const FIRST_RESTORE = SEQUENCE.indexOf('restore');

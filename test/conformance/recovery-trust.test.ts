@@ -7,6 +7,7 @@ import type { PlanSummary } from '../../server/master/recovery/describe.ts';
 import { createInstallation, SEVERAL_PROCESSES } from '../kit/installation.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
+import { releaseTest } from '../kit/release-test.ts';
 import { eventually } from '../kit/wait.ts';
 import { ONE_PROCESS, WITHOUT_PROOFS, WITHOUT_WORKLOADS } from './lean-masters.ts';
 import { untilHealthy } from './master-status.ts';
@@ -141,7 +142,7 @@ test('a resumed master takes the CAs and the revocations of the generation that 
 
 test('undelete reaches back before a resume', undelete);
 
-test('of two recoveries of the same data, the second replaces the first', async () => {
+releaseTest('of two recoveries of the same data, the second replaces the first', async () => {
   await master.server?.stop();
   await cp(at('master'), at('other'), { recursive: true });
   await keelson('cluster', 'recover', '--allow-data-loss');
@@ -151,7 +152,7 @@ test('of two recoveries of the same data, the second replaces the first', async 
   assert.equal(await first.exited, 3);
 });
 
-test('a revocation that was archived under a later key is applied when the cluster gets that key', async () => {
+releaseTest('a revocation that was archived under a later key is applied when the cluster gets that key', async () => {
   await rm(at('master'), { recursive: true });
   await cp(at('other'), at('master'), { recursive: true });
   await start();

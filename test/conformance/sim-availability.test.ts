@@ -50,12 +50,12 @@ for (const seed of variants(SEEDS, FAULT_COUNT))
 
 test(`clients typically continue about ${SILENT_MASTER_SECONDS} s after a master falls silent`, async (t) => {
   const longestMs: number[] = [];
-  for (const [seed, [role]] of [...ROLES, ...ROLES].entries()) {
+  for (const [seed, [role]] of variants([...ROLES, ...ROLES], ROLES.length).entries()) {
     const trace = await assertProgress(seed, { profile: 'silent-master', fault: `${role}, freezes` });
     longestMs.push(Math.max(...[...trace.matchAll(/continues after (\d+) ms/g)].map(([, ms]) => Number(ms))));
   }
   t.diagnostic(`the slowest client of each run: ${longestMs.join(', ')} ms`);
-  const medianMs = longestMs.toSorted((a, b) => a - b)[longestMs.length / 2] ?? 0;
+  const medianMs = longestMs.toSorted((a, b) => a - b)[longestMs.length >> 1] ?? 0;
   assert.equal(Math.round(medianMs / 1000), SILENT_MASTER_SECONDS);
 });
 

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { MUTATIONS } from '../../chaos/mutations/catalogue.ts';
 import { hunt } from '../../chaos/mutations/run.ts';
 import { edited, MutableTree } from '../../chaos/mutations/tree.ts';
+import { variants } from '../kit/variants.ts';
 
 const COMPILED = join(import.meta.dirname, '..', '..');
 
@@ -28,7 +29,7 @@ const QUICK = [
 test('planted bugs are found; a tree that does not run finds nothing', async () => {
   const tree = new MutableTree(COMPILED);
   try {
-    for (const [name, checker] of QUICK) {
+    for (const [name, checker] of variants(QUICK, 2)) {
       const mutation = MUTATIONS.find((known) => known.name === name);
       assert.ok(mutation !== undefined, name);
       const result = await hunt(tree, mutation, { maxSeeds: 10 });

@@ -8,6 +8,7 @@ import { sendOnce } from '../../../kube-client/connections.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { createInstallation } from '../../kit/installation.ts';
 import { output } from '../../kit/process.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { buildImageAndChart, buildPrevious, IMAGE } from './built.ts';
 import { Kubernetes, NAMESPACE, SHARED_CLAIM } from './kubernetes.ts';
 import { CALL, Writer } from './writer.ts';
@@ -38,11 +39,15 @@ let writer: Writer;
 let hasFailed = false;
 
 before(async () => {
-  const [built, previous] = [await buildImageAndChart(), await buildPrevious()];
-  [chart, previousChart] = [built.chart, previous.chart];
+  const built = await buildImageAndChart();
+  chart = built.chart;
   await kubernetes.start();
-  await kubernetes.load(previous.image);
-  await kubernetes.tag(`localhost/keelson:${PREVIOUS_RELEASE}`, PREVIOUS_IMAGE);
+  if (IS_RELEASE_RUN) {
+    const previous = await buildPrevious();
+    previousChart = previous.chart;
+    await kubernetes.load(previous.image);
+    await kubernetes.tag(`localhost/keelson:${PREVIOUS_RELEASE}`, PREVIOUS_IMAGE);
+  }
   await kubernetes.load(built.image);
   const stringData = { key: randomBytes(32).toString('base64') };
   await kubernetes.call('POST', 'secrets', { metadata: { name: BACKUP.keySecret }, stringData });
@@ -61,6 +66,11 @@ function step(name: string, body: () => Promise<void>): void {
     await body();
     hasFailed = false;
   });
+}
+
+/** For each change, `sim-sequences` scales such a chart, and `members-upgrade` upgrades members. */
+function releaseStep(name: string, body: () => Promise<void>): void {
+  if (IS_RELEASE_RUN) step(name, body);
 }
 
 step('the chart installs three members with TLS and authentication', async () => {
@@ -125,7 +135,7 @@ step('after an uninstall, an installation with fewer replicas has the data and t
   assert.deepEqual(await untilSettled(3), members.slice(0, 3));
 });
 
-step('it scales to 0 and back, with the same members', async () => {
+releaseStep('it scales to 0 and back, with the same members', async () => {
   const members = await listMembers();
   await deploy({ replicas: 0 });
   await untilNoPods();
@@ -160,7 +170,7 @@ step('after the loss of all volumes the members wait, until one value restores a
   );
 });
 
-step('the previous release installs three members in place of the deleted ones', async () => {
+releaseStep('the previous release installs three members in place of the deleted ones', async () => {
   await writer.stop();
   await writer.kv.close();
   await helm('uninstall', RELEASE);
@@ -175,7 +185,7 @@ step('the previous release installs three members in place of the deleted ones',
   await untilSettled(3);
 });
 
-step('its upgrade waits for a member that is down, repairs it first, and then replaces every Pod', async () => {
+releaseStep('its upgrade waits for a member that is down, repairs it first, and then replaces every Pod', async () => {
   const members = await listMembers();
   const [, ...healthy] = await listPodIds();
   await output(kubernetes.master.kubectl(`-n ${NAMESPACE} set image pod/keelson-0 member=localhost/missing`));
@@ -206,7 +216,7 @@ step('its upgrade waits for a member that is down, repairs it first, and then re
   assert.deepEqual(await untilSettled(3), members);
 });
 
-step('an upgrade from an older release is rejected', async () => {
+releaseStep('an upgrade from an older release is rejected', async () => {
   const labels = 'statefulset/keelson app.kubernetes.io/version=0.6.0';
   await output(kubernetes.master.kubectl(`-n ${NAMESPACE} label --overwrite ${labels}`));
   const { stderr } = await kubernetes.helm('upgrade', RELEASE, chart, `--values=${at('values.json')}`);

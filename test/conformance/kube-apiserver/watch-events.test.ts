@@ -7,10 +7,11 @@ import { type Send, sendTo, startWholeServer, type WholeServer } from '../../api
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson } from '../../kit/etcd.ts';
 import { ADMIN_TOKEN } from '../../kit/kubernetes.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { KUBE_APISERVER, type KubeApiserver, startKubeApiserver } from './kit.ts';
 import { agrees, drawLife, KINDS, observe, WIDGETS } from './watch-events.ts';
 
-const LIVES = 25;
+const LIVES = IS_RELEASE_RUN ? 25 : 12;
 const SEED = Number(process.env['KEELSON_SEED'] ?? 1);
 
 /** A response shows only the last state of a request that writes several. Controllers act on all of them. */

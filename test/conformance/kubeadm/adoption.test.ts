@@ -1,4 +1,5 @@
 // Follows docs/replacing/adoption.md on three kubeadm masters with a real node, while clients write.
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -7,6 +8,7 @@ import { createNetwork } from '../../kit/hosts.ts';
 import { API_SERVER_PROCESSES, assertApiServers } from '../../kit/installation.ts';
 import { WAIT } from '../../kit/masters.ts';
 import { output } from '../../kit/process.ts';
+import { releaseTest } from '../../kit/release-test.ts';
 import { eventually } from '../../kit/wait.ts';
 import type { TrialNode } from '../trial-node.ts';
 import { ADOPT, assertRejected, startKeelson, Writer, workloadOf } from './adoption-kit.ts';
@@ -110,7 +112,7 @@ test("a node's token keeps the balancer's address, and an approval by hand", asy
   assert.equal(await kubectl(`get ${binding} --ignore-not-found`), '');
 });
 
-test('the cluster works without one master', async (t) => {
+releaseTest('the cluster works without one master', async (t) => {
   await servers[0]?.stop('SIGKILL');
   await writer.assertStored();
   t.diagnostic(`longest pause of writes after the kill: ${writer.takeLongestPauseMs()} ms`);
@@ -120,7 +122,7 @@ test('the cluster works without one master', async (t) => {
   await assertUndisturbed('on-keelson');
 });
 
-test('the way back keeps everything', async (t) => {
+releaseTest('the way back keeps everything', async (t) => {
   const file = join(folder.path, 'back.db');
   await output(m2.shell(`keelson adopt --export ${file} --allow-data-loss`));
   await assertRejected(m1, 'adopt --revert /etc/hosts', /is not the file of the last/);

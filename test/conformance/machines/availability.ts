@@ -1,4 +1,3 @@
-import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { Application, WAIT } from './application.ts';
 import { ALL_MASTERS_READY, MACHINE_FAULTS, SERVICE_FAULTS } from './faults.ts';
@@ -6,19 +5,8 @@ import type { FirstCluster } from './first-cluster.ts';
 import { reportGaps } from './gaps.ts';
 import type { SystemdMachine } from './machine.ts';
 
-const LEADER = "the store's leader";
-/**
- * The victims of one fault of a service and one of a machine. The worker has joined through `m1`. Before a release, every
- * machine gets every fault.
- */
-const VICTIMS = {
-  'is cut from its peers': ['m1'],
-  'is killed': [],
-  'is powered off': [LEADER],
-  'loses its network': [],
-  reboots: [],
-} satisfies Record<keyof typeof SERVICE_FAULTS | keyof typeof MACHINE_FAULTS | 'reboots', string[]>;
-type FaultName = keyof typeof VICTIMS;
+const FAULTS = ['is cut from its peers', 'is killed', 'is powered off', 'loses its network', 'reboots'] as const;
+type FaultName = (typeof FAULTS)[number];
 
 const isOfService = (name: FaultName): name is keyof typeof SERVICE_FAULTS => name in SERVICE_FAULTS;
 
@@ -28,11 +16,9 @@ export function testAvailability({ machines, m1, m2, m3, n1, onCluster }: FirstC
 
   onCluster('the application continues during faults', async (t) => {
     await application.start(m1);
-    for (const [name, usual] of Object.entries(VICTIMS) as [FaultName, string[]][]) {
-      const possible = isOfService(name) ? [m1, m2, m3] : machines.all;
-      for (const victim of IS_RELEASE_RUN ? possible.map((machine) => machine.name) : usual) {
-        const title = `${isOfService(name) ? 'the service on ' : ''}${victim} ${name}`;
-        const machine = victim === LEADER ? await eventually(victim, findLeader, WAIT) : machines.get(victim);
+    for (const name of FAULTS) {
+      for (const machine of isOfService(name) ? [m1, m2, m3] : machines.all) {
+        const title = `${isOfService(name) ? 'the service on ' : ''}${machine.name} ${name}`;
         const gaps = await application
           .measure(() => inject(name, machine).then(recover), isOfService(name) ? undefined : machine)
           .catch((cause: unknown) => Promise.reject(new Error(title, { cause })));
@@ -42,10 +28,6 @@ export function testAvailability({ machines, m1, m2, m3, n1, onCluster }: FirstC
     }
     await application.stop(m1);
   });
-
-  async function findLeader(): Promise<SystemdMachine> {
-    return machines.get(JSON.parse(await m1.type('sudo keelson status -o json')).leader);
-  }
 
   /** Holds a fault until the application has made progress. */
   function inject(name: FaultName, machine: SystemdMachine): Promise<void> {

@@ -62,7 +62,9 @@ onCluster('a repeated setup restarts nothing', async () => {
 });
 
 testBreakages(cluster);
-testAvailability(cluster);
-testRecovery(cluster);
-// `automation` moves masters without systemd.
-if (IS_RELEASE_RUN) testMaintenance(cluster);
+// Without systemd, `degraded-masters`, `backup-masters`, `recovery-pairs` and `automation` run such procedures.
+if (IS_RELEASE_RUN) {
+  testAvailability(cluster);
+  testRecovery(cluster);
+  testMaintenance(cluster);
+}

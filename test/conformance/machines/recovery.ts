@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { WAIT } from './application.ts';
 import type { FirstCluster } from './first-cluster.ts';
@@ -10,63 +9,48 @@ const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-ac
 
 /** Adds the tests of the manual's pages on recovery. */
 export function testRecovery({ machines, m1, m2, m3, credentials, layer, reader, procedure }: FirstCluster): void {
-  // The next procedure has the same commands, and `conformance/recovery-pairs` joins a survivor without systemd.
-  if (IS_RELEASE_RUN)
-    procedure('two masters are lost, and blank machines join the survivor', async () => {
-      await Promise.all([m2, m3].map(reinstall));
-      await reader.follow(`${RECOVERY}#A majority is lost`);
-      for (const machine of [m2, m3]) await join(machine);
-    });
+  procedure('two masters are lost, and blank machines join the survivor', async () => {
+    await Promise.all([m2, m3].map(reinstall));
+    await reader.follow(`${RECOVERY}#A majority is lost`);
+    for (const machine of [m2, m3]) await join(machine);
+  });
 
-  // `recovery-pairs` and `masters` resume and replace masters without systemd, and `sim-lives` rebuilds one.
-  if (IS_RELEASE_RUN)
-    procedure('two masters resume after a mistaken recovery, the third is replaced, and one is rebuilt', async () => {
-      await Promise.all([m1, m2].map((machine) => machine.powerOff()));
-      await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
-      for (const machine of [m1, m2]) {
-        await machine.powerOn();
-        const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
-        await eventually(`${machine.name} stops`, find, WAIT);
-      }
-      await m3.powerOff();
-      await Promise.all([
-        replace(m3),
-        ...[m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
-      ]);
-      await reader.follow(`${RECOVERY}#A master is lost`);
-      await join(m3);
-      await reader.follow(`${RECOVERY}#A disk is damaged`);
-    });
+  procedure('two masters resume after a mistaken recovery, the third is replaced, and one is rebuilt', async () => {
+    await Promise.all([m1, m2].map((machine) => machine.powerOff()));
+    await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
+    for (const machine of [m1, m2]) {
+      await machine.powerOn();
+      const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
+      await eventually(`${machine.name} stops`, find, WAIT);
+    }
+    await m3.powerOff();
+    await Promise.all([
+      replace(m3),
+      ...[m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
+    ]);
+    await reader.follow(`${RECOVERY}#A master is lost`);
+    await join(m3);
+    await reader.follow(`${RECOVERY}#A disk is damaged`);
+  });
 
-  // `setup.test.ts` replaces them on one master and a worker.
-  if (IS_RELEASE_RUN)
-    procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
-      await reader.follow(ROTATION, { only: /--ca$/ });
-      assert.match(
-        (await m1.attempt('sudo keelson certs rotate --ca --finish')).stderr,
-        /locked out: m1, m2, m3, n1\./,
-      );
-      for (const { name } of machines.all) await reader.follow(ROTATION, { only: /setup/, names: { n1: name } });
-      await reader.follow(ROTATION, { only: /--finish/ });
-    });
+  procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
+    await reader.follow(ROTATION, { only: /--ca$/ });
+    assert.match((await m1.attempt('sudo keelson certs rotate --ca --finish')).stderr, /locked out: m1, m2, m3, n1\./);
+    for (const { name } of machines.all) await reader.follow(ROTATION, { only: /setup/, names: { n1: name } });
+    await reader.follow(ROTATION, { only: /--finish/ });
+  });
 
   procedure('a blank machine restores the archive and then a snapshot, and the old masters join it', async () => {
     const key = m1.read('/etc/keelson/backup.key');
-    // Their clients' retries cost CPU time while there is no API. The worker's clients live through both restores.
-    const switchNodes = (verb: 'stop' | 'start') =>
-      Promise.all([m2, m3].map((machine) => machine.type(`sudo systemctl ${verb} kubelet keelson-balance`)));
-    if (!IS_RELEASE_RUN) await switchNodes('stop');
     await Promise.all([reinstall(m1), setAside(m2), setAside(m3)]);
     await m1.type('umask 077; cat > backup.key', key);
     await m1.type('umask 077; cat > s3.env', credentials.replaceAll(' ', '\n'));
     await reader.follow(`${RECOVERY}#From the archive`);
-    const joiners = IS_RELEASE_RUN ? [m2, m3] : [];
-    for (const machine of joiners) await join(machine);
+    for (const machine of [m2, m3]) await join(machine);
     await resumeControllers();
     await reader.follow('backup/snapshots.md#Save');
-    await Promise.all([m1, ...joiners].map(setAside));
+    await Promise.all([m1, m2, m3].map(setAside));
     await reader.follow(`${RECOVERY}#From a snapshot`);
-    await switchNodes('start');
     for (const machine of [m2, m3]) await join(machine);
     await resumeControllers();
     await m1.type('sudo keelson config unset backup-url');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { RECORD_FILE } from '../../../server/setup/places.ts';
 import { clientAt } from '../../kit/cluster.ts';
+import { releaseTest } from '../../kit/release-test.ts';
 import { IS_RELEASE_RUN, variants } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { Application, WAIT } from './application.ts';
@@ -76,17 +77,20 @@ test('the masters get the new package, and keep their Pods', async (t) => {
   assert.match((await m1.attempt('sudo keelson status')).stdout, /\bn1\b.*setup update/s);
 });
 
-if (IS_RELEASE_RUN)
-  test('Argo CD delivers after the update, and while a master is cut from its peers', async (t) => {
-    const running = argo ?? assert.fail('Argo CD has not started');
-    t.after(() => running.stop());
-    await running.deliver('new');
-    await SERVICE_FAULTS['is cut from its peers'](m1, () => running.deliver('cut'));
-    await eventually('all masters', () => n1.type(ALL_MASTERS_READY), WAIT);
-  });
+releaseTest('Argo CD delivers after the update, and while a master is cut from its peers', async (t) => {
+  const running = argo ?? assert.fail('Argo CD has not started');
+  t.after(() => running.stop());
+  await running.deliver('new');
+  await SERVICE_FAULTS['is cut from its peers'](m1, () => running.deliver('cut'));
+  await eventually('all masters', () => n1.type(ALL_MASTERS_READY), WAIT);
+});
 
-test('a bad download and a disruption budget leave the worker in service', async () => {
+test('the worker installs the new package', async () => {
   await n1.type(`sudo dpkg --install ${deb}`);
+  assert.match(await m1.type(NODE), / Ready .* v1\.33\./);
+});
+
+releaseTest('a bad download and a disruption budget leave the worker in service', async () => {
   const limit = (count: number) => m1.type(`kubectl patch pdb web -p '{"spec":{"maxUnavailable":${count}}}'`);
   await limit(0);
   const before = await m1.type(PODS);
@@ -128,7 +132,7 @@ test('the worker is drained, and gets a new kubelet, containerd and runc', async
   await m1.type('kubectl delete daemonset client; sudo keelson check --nodes n1');
 });
 
-test('the advice of the status turns the verification of kubelets on, and their logs keep working', async () => {
+releaseTest('the advice of the status turns the verification of kubelets on, and their logs keep working', async () => {
   const before = await m1.attempt('sudo keelson status --check');
   assert.match(before.stdout, /do not verify the kubelets.*m1, m2, run sudo keelson setup update --install=false/s);
   assert.equal(before.code, 1);
@@ -141,7 +145,7 @@ test('the advice of the status turns the verification of kubelets on, and their 
   assert.doesNotMatch(await eventually('health', () => m1.type('sudo keelson status --check'), WAIT), /setup update/);
 });
 
-test("a second update restarts nothing, and keeps the user's cordon", async () => {
+releaseTest("a second update restarts nothing, and keeps the user's cordon", async () => {
   await m1.type('kubectl cordon n1');
   const before = await n1.type(STARTS);
   assert.match(await n1.type(`${UPDATE} --package ${deb}`), /cordoned before/);
