@@ -10,7 +10,7 @@ import { awaitArchive } from './disasters.ts';
 import { markData } from './episodes/sides.ts';
 import { FAULTS } from './faults.ts';
 import type { Lab } from './lab.ts';
-import { Life, type Script, settle } from './life.ts';
+import { consentFlagIn, Life, type Script, settle } from './life.ts';
 import { found, START_MS } from './membership.ts';
 import { repair } from './operator.ts';
 import { DISASTERS, EPISODES, PROCEDURE_NAMES, PROCEDURES, type ProcedureName } from './procedures.ts';
@@ -116,7 +116,10 @@ function drawManner(life: Life): Life['run'] {
     life.run(line, { ...options, killAfterMs: 8000 * prng.unit() ** 4 });
   const twice: Life['run'] = async (...args) => {
     const results = await Promise.all([life.run(...args), life.pause(2000).then(() => life.run(...args))]);
-    return results.find(({ code }) => code === 0) ?? results[0];
+    // On real processes, the second command may get the directory's lock first.
+    const [first, second] = results;
+    const isOvertaken = /uses this directory/.test(first.message ?? '') && consentFlagIn(second.message) !== undefined;
+    return results.find(({ code }) => code === 0) ?? (isOvertaken ? second : first);
   };
   return prng.pick([life.run, life.run, interrupted, twice]);
 }
