@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type Running, type RunResult, run, start } from '../kit/process.ts';
-import { eventually } from '../kit/wait.ts';
+import { eventually, soon } from '../kit/wait.ts';
 import { contentOf, Writers } from '../kit/writers.ts';
 
 /**
@@ -194,8 +194,11 @@ test(
       await etcdctlOk(['m1', 'm2', 'm3', 'm4'], ['move-leader', id]);
       assert.equal(await leaderOf('m4'), 'm4');
       await etcdctlOk(['m1', 'm2', 'm3', 'm4'], ['move-leader', await idOf(leader, 'm1')]);
-      const unknown = await etcdctl(['m1', 'm2', 'm3', 'm4'], ['move-leader', '1234']);
-      assert.match(unknown.stderr, /FailedPrecondition desc = etcdserver: bad leader transferee/);
+      // Right after a transfer, etcdctl can still choose the former leader.
+      await soon('the leader rejects an unknown member', async () => {
+        const unknown = await etcdctl(['m1', 'm2', 'm3', 'm4'], ['move-leader', '1234']);
+        assert.match(unknown.stderr, /FailedPrecondition desc = etcdserver: bad leader transferee/);
+      });
       await assertAllThere(writers, 'add/', 'm1', 'm2', 'm3', 'm4');
     } finally {
       await writers.stop();
