@@ -12,7 +12,7 @@ import {
   version,
 } from './endpoints/documents.ts';
 import { type HealthParts, health } from './endpoints/health.ts';
-import { type PastServices, pastRequests } from './endpoints/past.ts';
+import type { ServePast } from './endpoints/past.ts';
 import { resources, type VerbHandlers } from './endpoints/resources.ts';
 import { type ZPageParts, zPagePaths, zPages } from './endpoints/z-pages.ts';
 import { ApiError } from './errors.ts';
@@ -86,7 +86,6 @@ const mayLackKind = ({ route, info }: Exchange, { sharesPort = false }: ChainPar
 function serveRoute(server: ChainParts): Handler {
   const serveResource = resources(server, VERBS);
   const serveAggregated = aggregatedApis(server.aggregation, server.identityHeaders);
-  const servePast = server.past && pastRequests(server.past);
   const serveDocument = firstOf(server.features, [
     readsOnly,
     health(server.health),
@@ -108,7 +107,7 @@ function serveRoute(server: ChainParts): Handler {
       case 'aggregated':
         return serveAggregated(exchange, route.api);
       case 'past':
-        return servePast?.(exchange, route.operation) ?? pageNotFound(server.features);
+        return server.servePast?.(exchange, route.operation) ?? pageNotFound(server.features);
       case 'document':
         return serveDocument(exchange);
       case 'none':
@@ -160,7 +159,7 @@ export type ChainParts = AuthenticationParts &
     readonly aggregation: Parameters<typeof aggregatedApis>[0];
     readonly discovery: Discovery;
     readonly openApi: OpenApi;
-    readonly past?: PastServices;
+    readonly servePast?: ServePast | undefined;
     readonly tokenIssuer: TokenIssuer;
   };
 

@@ -1,13 +1,13 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { stringify } from 'yaml';
 import { USAGE_PATH } from '../base/usage-report.ts';
+import { undeleteWithNotes } from '../history/by-request/revert.ts';
 import { type KubeClient, successOf } from '../kube-client/client.ts';
 import { type Kind, listPath, readKinds } from '../kube-client/kinds.ts';
 import { lineDiff } from '../kube-client/objects/line-diff.ts';
 import { isSecret, masked } from '../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../kube-client/objects/stored-object.ts';
 import { askPast } from '../kube-client/past.ts';
-import { undeleteWithNotes } from '../kube-client/revert.ts';
 import { StatusError } from '../kube-client/status-error.ts';
 import { UsageReader } from '../kube-client/usage/reader.ts';
 import { isAllowed, type Right } from './cluster/access.ts';

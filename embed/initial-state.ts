@@ -1,8 +1,9 @@
+import { restoreIo } from '../history/archive/member-io.ts';
 import type { MemberConfig } from '../member/config.ts';
 import { restoreRows } from '../member/start/restore-etcd-file.ts';
 import { RESTORING } from '../member/start/restored-directory.ts';
 import { EMPTY_KEY_VALUE, encodeKeyValue } from '../proto/gen/etcd.ts';
-import { restoreConfig, restoreIo } from '../server/archive/snapshot-restore.ts';
+import { restoreConfig } from '../server/archive/snapshot-restore.ts';
 import type { Backend, BackendOp } from '../storage/backend/backend.ts';
 import { compactRow } from '../storage/machine/rows.ts';
 import { encodeRevisionKey } from '../storage/mvcc/revision-key.ts';

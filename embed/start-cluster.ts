@@ -9,6 +9,8 @@ import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
 import type { InterceptorHooks } from '../fault-injection/api-interceptor.ts';
 import type { Injector } from '../fault-injection/injector.ts';
+import type { ForkImage } from '../history/fork/image.ts';
+import { readFork } from '../history/fork/sources.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
 import { KubeClient } from '../kube-client/client.ts';
@@ -19,9 +21,6 @@ import { createPki, type Pki } from '../pki/store.ts';
 import { type ClusterKeys, keysIn } from '../server/apiserver/credentials.ts';
 import { type Balancer, startBalancer } from '../server/balance/balancer.ts';
 import { Servers } from '../server/balance/servers.ts';
-import type { ForkImage } from '../server/fork/image.ts';
-import { checkForkFlags, defaultFlagsOf, loadImage, settledRevision } from '../server/fork/load.ts';
-import { readFork } from '../server/fork/sources.ts';
 import type { Logger } from '../server/process/log.ts';
 import { machinesWithFaults } from './faults/instances.ts';
 import { foundMember, type InitialState } from './initial-state.ts';
@@ -37,6 +36,7 @@ import type {
   WebhookOptions,
 } from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';
+import { checkForkFlags, defaultFlagsOf, loadImage, settledRevision } from './load-fork.ts';
 import { EmbeddedMachine, type MachineOptions } from './machine.ts';
 import { readManifests } from './manifest-files.ts';
 import { applyManifests, parseManifests } from './manifests.ts';

@@ -9,8 +9,8 @@ import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { collectFlag, formatValue } from '../config/value-types.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
 import type { InitialState } from '../embed/initial-state.ts';
+import type { ForkImage } from '../history/fork/image.ts';
 import { isExecutable, pathsOnPath } from '../io/node/executable.ts';
-import type { ForkImage } from '../server/fork/image.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { findIsolation, type Isolation } from './pod/isolation.ts';
@@ -166,7 +166,7 @@ function parseForkFlags(texts: readonly string[], directory: string): Given {
 function forkReader(given: Given, note: Settings['note']): Settings['fork'] {
   let reading: Promise<ForkImage> | undefined;
   return async () => {
-    reading ??= import('../server/fork/sources.ts').then(({ readFork }) => readFork(given));
+    reading ??= import('../history/fork/sources.ts').then(({ readFork }) => readFork(given));
     const image = await reading;
     for (const text of image.notes) note(text);
     return image;

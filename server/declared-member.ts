@@ -1,10 +1,10 @@
 import { Cancellation } from '../base/cancel.ts';
 import type { DeclaredOptions } from '../config/member/declared-options.ts';
 import type { MemberOptions } from '../config/member/options.ts';
+import { openArchive } from '../history/archive/open.ts';
 import type { MemberConfig } from '../member/config.ts';
 import type { MemberIo } from '../member/member-io.ts';
 import { serveWhileWaiting } from '../rpc/waiting-server.ts';
-import { openArchive } from './archive/open.ts';
 import { type Run, superviseMember, withDeclaration } from './declared/supervisor.ts';
 import type { OpenMember } from './member/open.ts';
 import { type MemberEnvironment, openWithMetrics, prepareMember, serveMember } from './member/run.ts';

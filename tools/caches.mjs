@@ -3,7 +3,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const MODULES = ['apiserver', 'console', 'fault-injection', 'io', 'member', 'net', 'pki', 'rpc', 'server', 'workloads'];
+const MODULES = [
+  'apiserver',
+  'console',
+  'fault-injection',
+  'history',
+  'io',
+  'member',
+  'net',
+  'pki',
+  'rpc',
+  'server',
+  'workloads',
+];
 
 const EVICTS_BY_COUNT = {
   'apiserver/controller-runner/process/suspects.ts': 'tasks, which go when their objects change',

@@ -60,31 +60,43 @@ const MAY_IMPORT = {
   apiserver: ['base', 'io', 'proto', 'net', 'pki', 'etcd-client'],
   workloads: ['base', 'io', 'pki', 'apiserver'],
   'kube-client': ['base', 'io', 'net', 'pki', 'proto', 'etcd-client', 'apiserver'],
-  console: ['base', 'io', 'net', 'proto', 'etcd-client', 'kube-client', 'console/page'],
+  console: ['base', 'io', 'net', 'proto', 'etcd-client', 'kube-client', 'history', 'console/page'],
   'console/page': [],
   config: [...CORE, 'kube-client'],
   'fault-injection': ['base', 'io', 'proto', 'etcd-client', 'member', 'rpc', 'apiserver'],
-  server: [...CORE, 'kube-client', 'config'],
-  embed: [...CORE, 'kube-client', 'config', 'server', 'fault-injection'],
-  'fault-search': [...CORE, 'kube-client', 'config', 'server', 'fault-injection', 'embed'],
+  history: [...CORE, 'kube-client', 'config'],
+  server: [...CORE, 'kube-client', 'config', 'history'],
+  embed: [...CORE, 'kube-client', 'config', 'history', 'server', 'fault-injection'],
+  'fault-search': [...CORE, 'kube-client', 'config', 'history', 'server', 'fault-injection', 'embed'],
   'fault-suite': ['base', 'io', 'apiserver', 'kube-client', 'config', 'fault-injection', 'fault-search'],
   cli: [
     ...CORE,
     'kube-client',
     'console',
     'config',
+    'history',
     'server',
     'fault-injection',
     'embed',
     'fault-search',
     'fault-suite',
   ],
-  chaos: [...CORE, 'kube-client', 'config', 'server', 'fault-injection', 'fault-search', 'chaos', 'test/kit'],
+  chaos: [
+    ...CORE,
+    'kube-client',
+    'config',
+    'history',
+    'server',
+    'fault-injection',
+    'fault-search',
+    'chaos',
+    'test/kit',
+  ],
   // An entry point: the `member` command with a faulty disk.
-  'chaos/cluster/test-build': [...CORE, 'config', 'server', 'cli', 'chaos'],
+  'chaos/cluster/test-build': [...CORE, 'config', 'history', 'server', 'cli', 'chaos'],
   // Whole masters with their clients and faults, which the benchmarks use too.
   // Its operator parses advice with the real command line.
-  'chaos/life': [...CORE, 'kube-client', 'config', 'server', 'cli', 'chaos'],
+  'chaos/life': [...CORE, 'kube-client', 'config', 'history', 'server', 'cli', 'chaos'],
   'chaos/cluster/site': ['base', 'kube-client', 'test/kit', 'chaos/checkers'],
   // Checkers take plain data, so that any history can be checked.
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
@@ -115,6 +127,7 @@ const MAY_IMPORT = {
     'kube-client',
     'console',
     'config',
+    'history',
     'server',
     'fault-injection',
     'embed',
@@ -141,7 +154,7 @@ const APISERVER_LAYERS = [
   ['controller-api'],
   ['controller-runner'],
   ['controllers'],
-  ['discovery', 'openapi', 'store-check', 'past'],
+  ['discovery', 'openapi', 'store-check'],
   ['handlers'],
   ['http'],
   ['filters'],
@@ -162,7 +175,7 @@ const OPEN_TO_WORKLOADS = ['controller-api/', 'api/', 'scheme/', 'selectors/', '
 const SERVER_LEVELS = [
   ['process', 'nodes', 'components.ts'],
   ['archive', 'controllers', 'start.ts'],
-  ['host', 'apiserver', 'recording'],
+  ['host', 'apiserver'],
   ['master/state', 'membership', 'kubeadm', 'check'],
   ['master/rollout', 'master/reconciler', 'archiver', 'balance', 'store-defaults.ts'],
   ['member'],
@@ -178,7 +191,7 @@ const SERVER_LEVELS = [
   ],
   ['master/start', 'master/recovery', 'declared-member.ts', 'standalone.ts'],
   ['master/status', 'master/adopt', 'backup'],
-  ['master/run', 'setup', 'fork'],
+  ['master/run', 'setup'],
   ['master-process'],
 ];
 
@@ -194,6 +207,10 @@ const SIMULATED_ADOPTION = ['commands', 'reconciler', 'local', 'plan', 'steps'].
 const REAL_IO = /^node:(fs|dns|https?|child_process)|^server\/host\/(node|serving)\.ts$|^server\/master-process\//;
 const REAL_CALL =
   /(?<![.\w])(?:connectKvClient|sendOnce|new Connections|new KubeClient|restoreIo|process\.std\w+\.write)\(/;
+
+/** The parts of history/ that open archives or connections. The others run on an API server's clock, and import none of them. */
+const HISTORY_IO = ['archive', 'follow', 'recording', 'fork', 'by-request'].map((name) => `history/${name}/`);
+const isPlanning = (file = '') => file.startsWith('history/') && !HISTORY_IO.some((path) => file.startsWith(path));
 
 /** Matches uses of the system clock, timers and random sources. */
 const MACHINE =
@@ -323,7 +340,7 @@ export function checkLayers(root) {
     const isProtocol = file.startsWith('server/master/adopt/')
       ? SIMULATED_ADOPTION.includes(file)
       : ON_HOST.some((path) => file.startsWith(path));
-    const isInjected = isProtocol || module === 'apiserver' || module === 'workloads';
+    const isInjected = isProtocol || module === 'apiserver' || module === 'workloads' || isPlanning(file);
     if (isInjected && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
@@ -349,6 +366,8 @@ export function checkLayers(root) {
       if (!allowed) problems.push(`${file}: ${module} may not import ${to ?? target}`);
       if (isInjected && target.startsWith('io/node/') && !(isProtocol && /\/(?:address|files)\.ts$/.test(target)))
         problems.push(`${file}: imports ${target}; use the interfaces that the caller provides`);
+      if (isPlanning(file) && to === 'history' && !isPlanning(target))
+        problems.push(`${file}: imports ${target}, which is for commands`);
       if (module === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
         problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/controller-api`);
       if (module === 'apiserver' && to === 'apiserver') {

@@ -21,8 +21,8 @@ const READS_UNKNOWN_JSON = {
   'controller-runner/aggregated-reads.ts': 'errors of other API servers',
   'crd/conversion': 'answers of webhooks',
   'crd/scale.ts': 'fields of custom resources that a CRD names',
-  'past/revert': 'objects of every kind and version, including custom ones',
   'registry/own-writes.ts': 'the indexed fields that a definition names',
+  '../history/revert': 'objects of every kind and version, including custom ones',
   '../workloads/controllers/autoscaling/metrics-client.ts': 'responses of the metrics APIs',
 };
 
@@ -31,7 +31,7 @@ const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:api
 /** Returns one line for each file that reads fields by name without a reason in the table. @param {string} root */
 export function checkTypedReads(root) {
   const places = Object.keys(READS_UNKNOWN_JSON).map((place) => posix.join('apiserver', place));
-  return ['apiserver', 'workloads']
+  return ['apiserver', 'history', 'workloads']
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((path) => `${folder}/${path}`))
     .map((path) => path.replaceAll('\\', '/'))
     .filter((path) => path.endsWith('.ts') && !places.some((place) => path === place || path.startsWith(`${place}/`)))

@@ -17,10 +17,10 @@ import type { Extension } from '../controller-api/api-client.ts';
 import type { GuestLauncher } from '../controller-runner/process/host.ts';
 import type { SilentServers } from '../controller-runner/silent-servers.ts';
 import type { Deference } from '../controllers/kube-apiservers.ts';
+import type { PastServices, ServePast } from '../endpoints/past.ts';
 import type { Filter } from '../filters/exchange.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
-import type { PastArchive } from '../past/span.ts';
 import type { EvictionLimits } from '../registry/cache-pool.ts';
 import type { Features } from '../scheme/features.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
@@ -82,8 +82,8 @@ export interface ServerSettings {
   readonly checkKms?: () => Promise<string | undefined>;
   /** How much of the store's history is kept; 0: this server does not compact. Default: five minutes. */
   readonly compactionIntervalMs?: number;
-  /** The archive that history, diff and undelete read. Default: they only read the store's own history. */
-  readonly archive?: PastArchive | undefined;
+  /** Makes the handler of history, diff, undelete and revert. Default: they are not served. */
+  readonly history?: (services: PastServices) => ServePast;
   /** How often the store's revision is noted, to find the state at a time. Default: only with other requests. */
   readonly revisionSampleMs?: number | undefined;
   /** Verifies client certificates; published for servers that authenticate the clients of this one. PEM. */

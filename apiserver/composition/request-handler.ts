@@ -13,7 +13,7 @@ import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
 import type { HealthChecks } from '../endpoints/health.ts';
 import { HealthIndicators } from '../endpoints/health-indicators.ts';
-import type { PastServices } from '../endpoints/past.ts';
+import type { ServePast } from '../endpoints/past.ts';
 import { ServersSlice } from '../endpoints/servers-slice.ts';
 import type { AccountParts } from '../filters/accounts.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
@@ -41,7 +41,7 @@ interface HandlerParts {
   readonly authenticator: Authenticator;
   readonly trust: TrustedCas;
   readonly authorizer: Authorizer;
-  readonly past: PastServices;
+  readonly servePast: ServePast | undefined;
   readonly metrics: MetricsRegistry;
   readonly audit: AuditLog | undefined;
   /** Aborted when the server begins to stop: watches end. */
@@ -64,7 +64,7 @@ export function buildRequestHandler(
     authenticator,
     trust,
     authorizer,
-    past,
+    servePast,
     metrics: register,
     audit,
     stopping,
@@ -114,7 +114,7 @@ export function buildRequestHandler(
     identityHeaders: settings.identityHeaders ?? requestHeaders,
     frontProxyUser: trustsFrontProxies ? trust.proxiedUser : undefined,
     authorizer,
-    past,
+    servePast,
     interceptor: settings.isReadOnlyCopy ? readOnlyCopy : settings.interceptor,
     limit,
     accounts,

@@ -6,6 +6,7 @@ import { admissionChain, asDryRuns } from '../admission/chain.ts';
 import type { AdmissionPlugin } from '../admission/plugin.ts';
 import type { AdmissionServices } from '../admission/services.ts';
 import { DEFAULT_ADMISSION_SETTINGS } from '../admission/services.ts';
+import { collectorGuard } from '../admission/undeleted-owners.ts';
 import { ClusterIps } from '../allocation/cluster-ips.ts';
 import { NodePorts } from '../allocation/node-ports.ts';
 import { serviceClaims } from '../allocation/service-claims.ts';
@@ -39,10 +40,9 @@ import { podSecurityCounters } from '../filters/pod-security-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, createNamespace, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
-import { collectorGuard } from '../past/collector-guard.ts';
-import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { BASELINE_FEATURES, isAvailable } from '../scheme/features.ts';
+import { keepSampling } from '../store/sampling.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import { withDurationMetrics } from './certificate-metrics.ts';
@@ -240,18 +240,18 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics, trust },
     stopping,
   );
-  const { storeClock = clock, archive, quorum, revisionSampleMs: intervalMs } = settings;
+  const { storeClock = clock, quorum, revisionSampleMs: intervalMs } = settings;
   if (intervalMs !== undefined)
     void keepSampling(store, { clock: storeClock, intervalMs, quorum, signal: stopping.signal });
   const isFork = settings.extension?.simulation?.fork !== undefined;
-  const past = { store, catalog, admission, authorizer, archive, isFork, pools: { ...pools, registry } };
+  const past = { store, catalog, admission, authorizer, isFork, pools: { ...pools, registry } };
   const health = healthChecks({ ...settings, stopping: life.retiring, problem: () => life.problem });
   let name = settings.identity;
   const handle = buildRequestHandler(settings, {
     accounts,
     shortages,
     usage: usageReporter(settings, { accounts, shortages, name: () => name }),
-    past: { ...past, features, clock: storeClock, stopping: stopping.signal },
+    servePast: settings.history?.({ ...past, features, clock: storeClock, stopping: stopping.signal }),
     audit,
     storage,
     aggregation,

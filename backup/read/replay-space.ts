@@ -16,5 +16,5 @@ export function memoryBackend(): Promise<Backend> {
   return new MemoryBackends({ isVolatile: true }).open('archive');
 }
 
-/** The space of the simulator. Commands and servers use `server/archive/replay-space.ts`. */
+/** The space of the simulator. Commands and servers use `history/archive/replay-space.ts`. */
 export const IN_MEMORY: ReplaySpace = { open: memoryBackend };

@@ -7,8 +7,9 @@ import { printable } from '../../base/printable.ts';
 import { shell } from '../../base/shell-word.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { withArchive } from '../../history/archive/open.ts';
 import { DiskError } from '../../io/interfaces.ts';
-import { withArchive } from '../../server/archive/open.ts';
+import { openScratch, withScratch } from '../../io/node/scratch.ts';
 import { progressOf } from '../../server/archive/progress.ts';
 import { type Drill, type DrillCopy, drillInto } from '../../server/backup/drill.ts';
 import { pointData, type Report } from '../../server/backup/reports.ts';
@@ -24,7 +25,6 @@ import { describePlan } from '../../server/master/recovery/describe.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
-import { openScratch, withScratch } from '../../server/process/scratch.ts';
 import type { DrillSettings } from '../flags/drill-options.ts';
 
 /** Runs `keelson backup drill`, and returns the exit code. Errors: UsageError, ExitError, DiskError. */

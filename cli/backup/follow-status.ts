@@ -1,21 +1,12 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
-import type { SourceHealth } from '../../backup/source-health.ts';
-import type { Archiver } from '../../backup/write/archiver.ts';
 import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
+import { REQUESTS } from '../../history/archive/requests.ts';
+import type { FollowParts } from '../../history/follow/follower.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
-import { REQUESTS } from '../../server/archive/requests.ts';
 import { metricsText } from '../../server/member/metrics.ts';
 import { addressesOf, assertCanListen } from '../../server/process/preflight.ts';
-
-/** The parts of `keelson backup follow` that have a status. There is no archiver while a copy is being made. */
-export interface FollowParts {
-  readonly source: SourceHealth;
-  archiver: Archiver | undefined;
-  /** Set while a Kubernetes cluster is recorded. */
-  recorder?: { readonly failure: string | undefined } | undefined;
-}
 
 /** The metric that `keelson backup follow` adds to the archiver's. */
 export const SOURCE_METRIC = {

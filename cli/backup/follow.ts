@@ -1,20 +1,20 @@
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { EXIT } from '../../config/usage-error.ts';
+import { withArchive } from '../../history/archive/open.ts';
+import { clusterFollower } from '../../history/follow/cluster.ts';
+import { storeFollower } from '../../history/follow/etcd.ts';
+import type { Follower, Following, FollowParts } from '../../history/follow/follower.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { every, sleep } from '../../io/timers.ts';
 import { checkNewArchive } from '../../server/archive/new-archive.ts';
-import { withArchive } from '../../server/archive/open.ts';
 import { describeDeparture, findLastDeparture } from '../../server/master/backup/departure.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { type Ending, runUntilStopped } from '../../server/process/shutdown.ts';
 import type { FollowSettings } from '../flags/follow-options.ts';
-import { clusterFollower } from './follow-cluster.ts';
-import { type FollowParts, problemOf, serveStatus } from './follow-status.ts';
-import { storeFollower } from './follow-store.ts';
-import type { Follower, Following } from './follower.ts';
+import { problemOf, serveStatus } from './follow-status.ts';
 
 /** Runs `keelson backup follow` until it is stopped, and returns the exit code. */
 export async function follow(settings: FollowSettings): Promise<number> {

@@ -8,7 +8,7 @@ import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { MASTER_SETTINGS } from '../../config/table/master.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import { onInterrupt } from '../../server/process/signals.ts';
+import { onInterrupt } from '../../io/node/signals.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
@@ -74,7 +74,7 @@ Examples:
     return commands.exportTo(machine, flags.get(action), {
       print: printLine,
       allowsDataLoss: flags.get('allow-data-loss'),
-      save: (await import('../run/snapshot-save.ts')).saveSnapshot,
+      save: (await import('../../history/archive/snapshot-save.ts')).saveSnapshot,
     });
   });
 }

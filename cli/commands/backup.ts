@@ -177,7 +177,7 @@ function commandOf(subcommand: Subcommand, exit: (code: number) => void): Comman
   command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);
   return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
     const settings = await archiveOf(subcommand, given);
-    const { withArchive } = await import('../../server/archive/open.ts');
+    const { withArchive } = await import('../../history/archive/open.ts');
     const { data, lines, isFailure } = await withArchive(settings, (archive) =>
       run(archive, takesMaster ? givenOf(flags, given) : given, givenOf(DRILL_FLAGS, given)),
     );

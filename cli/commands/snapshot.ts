@@ -50,7 +50,7 @@ function saveCommand(): Command {
     const savesKeys = parseFlags(KEYS_FLAG, givenOf(KEYS_FLAG, given)).get('save-keys');
     const selection = new Map([...given].filter(([name]) => name !== 'save-keys'));
     const origin = await (await import('../flags/snapshot-source.ts')).findSnapshotSource(selection);
-    await (await import('../run/snapshot-save.ts')).saveSnapshot(file, origin.connection);
+    await (await import('../../history/archive/snapshot-save.ts')).saveSnapshot(file, origin.connection);
     const lines = savesKeys ? await (await import('../run/snapshot-keys.ts')).saveKeys(file, origin) : [];
     process.stdout.write(`${[`Snapshot saved at ${file}`, ...lines].join('\n')}\n`);
   });

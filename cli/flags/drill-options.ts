@@ -8,12 +8,12 @@ import type { Given } from '../../config/flag.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import { scratchParent } from '../../io/node/scratch.ts';
 import type { DrillOptions } from '../../server/backup/drill.ts';
 import { archiveIn } from '../../server/master/settings/archive.ts';
 import { pathsOf, requireRecord } from '../../server/master/state/directory.ts';
 import { readCopy } from '../../server/master/state/settings/copy.ts';
 import { type ClusterSettings, textIn } from '../../server/master/state/settings/values.ts';
-import { scratchParent } from '../../server/process/scratch.ts';
 import { DRILL_FLAGS } from './drill-flags.ts';
 
 export interface DrillSettings extends DrillOptions {

@@ -1,33 +1,15 @@
 import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { requiredArchive } from '../../config/backup-command-options.ts';
 import { BACKUP_FOLLOW_FLAGS, RECORDING_FLAGS } from '../../config/backup-flags.ts';
-import { type ArchiveSettings, forWriting } from '../../config/backup-options.ts';
+import { forWriting } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
 import { givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { invalidValue, UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
-import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
-import type { KubeContext } from '../../kube-client/kubeconfig.ts';
-import type { Omissions } from '../../server/recording/format.ts';
+import type { FollowClusterSettings, FollowStoreSettings } from '../../history/follow/follower.ts';
 import { readKubeconfig } from './kubeconfig.ts';
 import { statusSettings } from './status-options.ts';
-
-interface CommonSettings {
-  readonly archive: ArchiveSettings;
-  readonly dataDir: string;
-  readonly metricsUrls: readonly string[];
-  readonly afterTimeline: number | undefined;
-}
-
-export interface FollowStoreSettings extends CommonSettings {
-  readonly connection: KvClientOptions;
-}
-
-export interface FollowClusterSettings extends CommonSettings {
-  readonly context: KubeContext;
-  readonly omissions: Omissions;
-}
 
 export type FollowSettings = FollowStoreSettings | FollowClusterSettings;
 

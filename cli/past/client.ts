@@ -1,10 +1,10 @@
-import type { PastReading } from '../../apiserver/past/read.ts';
-import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import { printableProse } from '../../base/printable.ts';
 import { isRevisionText } from '../../base/revision-text.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
+import type { PastReading } from '../../history/read.ts';
+import type { DeletedReport, HistoryReport } from '../../history/reports.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { every } from '../../io/timers.ts';
 import { KubeClient } from '../../kube-client/client.ts';

@@ -1,7 +1,7 @@
-import { PAST_LIMITS } from '../../apiserver/past/limits.ts';
-import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../apiserver/past/reports.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
+import { PAST_LIMITS } from '../../history/limits.ts';
+import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../history/reports.ts';
 import { type AllowOptions, allowParameter, momentParameter, withCluster } from './client.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
 import { archiveFlagOf, type SourceOptions, withSource } from './source.ts';

@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
-import { resourceText } from '../../apiserver/past/reports.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
 import { groupResource, metaOf } from '../../apiserver/registry/object-meta.ts';
 import { decodeUnconverted } from '../../apiserver/registry/stored-form.ts';
@@ -20,6 +19,7 @@ import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import type { Flags } from '../../config/values.ts';
+import { resourceText } from '../../history/reports.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { findKind } from '../../kube-client/kind-names.ts';

@@ -1,4 +1,7 @@
-import { consequenceLines } from '../../apiserver/past/harms.ts';
+import type { KubeObject } from '../../apiserver/scheme/json.ts';
+import { counted } from '../../base/counted.ts';
+import { printable } from '../../base/printable.ts';
+import { consequenceLines } from '../../history/harms.ts';
 import {
   type DeletedReport,
   type DiffReport,
@@ -8,10 +11,7 @@ import {
   type PointReport,
   resourceText,
   type UndeleteReport,
-} from '../../apiserver/past/reports.ts';
-import type { KubeObject } from '../../apiserver/scheme/json.ts';
-import { counted } from '../../base/counted.ts';
-import { printable } from '../../base/printable.ts';
+} from '../../history/reports.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';

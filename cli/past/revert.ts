@@ -1,12 +1,7 @@
-import { consequenceLines } from '../../apiserver/past/harms.ts';
-import { isWrite, type RevertPlan, type RevertStep } from '../../apiserver/past/reports.ts';
 import { printable, printableProse } from '../../base/printable.ts';
 import { shell } from '../../base/shell-word.ts';
 import { describeUnsupported } from '../../base/version.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
-import { terminalUser } from '../../io/node/terminal.ts';
-import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
-import { masked } from '../../kube-client/objects/secrets.ts';
 import {
   CHANGED,
   compareAgain,
@@ -16,7 +11,12 @@ import {
   performStep,
   planRevert,
   type StepResult,
-} from '../../kube-client/revert.ts';
+} from '../../history/by-request/revert.ts';
+import { consequenceLines } from '../../history/harms.ts';
+import { isWrite, type RevertPlan, type RevertStep } from '../../history/reports.ts';
+import { terminalUser } from '../../io/node/terminal.ts';
+import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
+import { masked } from '../../kube-client/objects/secrets.ts';
 import {
   type AllowOptions,
   allowParameter,

@@ -1,6 +1,6 @@
+import { notesOf, objectsOf, planRevert, revertQuery } from '../../history/by-request/revert.ts';
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
 import type { ObjectMetadata, StoredObject } from '../../kube-client/objects/stored-object.ts';
-import { notesOf, objectsOf, planRevert, revertQuery } from '../../kube-client/revert.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { currentObject, versionAt } from './history.ts';
 import type { ObjectPath } from './object-path.ts';

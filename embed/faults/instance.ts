@@ -5,12 +5,12 @@ import { type Instance, setAside } from '../../fault-injection/control-plane.ts'
 import { etcdInterceptor } from '../../fault-injection/etcd-interceptor.ts';
 import { INJECT_LIMITS } from '../../fault-injection/limits.ts';
 import type { InjectorLink } from '../../fault-injection/link.ts';
+import { restoreIo } from '../../history/archive/member-io.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
-import { restoreIo } from '../../server/archive/snapshot-restore.ts';
 import type { RunningMember } from '../../server/member/run.ts';
 import { forRestore, restoreConfigOf } from '../initial-state.ts';
 import { EmbeddedMachine, type MachineOptions, type Running } from '../machine.ts';

@@ -6,12 +6,13 @@ import type { Random } from '../../base/random.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { openPastArchive } from '../../history/archive/spans.ts';
+import { historyOf } from '../../history/in-store/serve.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import type { Pki } from '../../pki/store.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
-import { openPastArchive } from '../archive/past.ts';
 import { Components } from '../components.ts';
 import type { Logger } from '../process/log.ts';
 import { machineClock } from '../process/machine.ts';
@@ -93,7 +94,7 @@ export async function runApiServer(
       kv: store,
       otherStores: others?.stores ?? [],
       ...encryption?.options,
-      archive,
+      history: historyOf(archive),
       logger,
       ...(audit && { audit }),
     };

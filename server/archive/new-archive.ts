@@ -4,7 +4,7 @@ import { ArchiveError, NEEDS_KEY } from '../../backup/archive-error.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { MemberOptions } from '../../config/member/options.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { openArchive } from './open.ts';
+import { openArchive } from '../../history/archive/open.ts';
 
 /**
  * Rejects settings that would begin an unencrypted archive without the user's consent. An archive that cannot be read

@@ -1,18 +1,10 @@
 import { shell } from '../../base/shell-word.ts';
 import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
-import { planMemory } from '../../io/memory-plan.ts';
-import { nodeClock } from '../../io/node/clock.ts';
-import { nodeDisk } from '../../io/node/disk.ts';
-import { freeDiskBytes } from '../../io/node/free-space.ts';
-import { memoryLimitBytes, processMemory } from '../../io/node/memory.ts';
-import { nodeNetwork } from '../../io/node/network.ts';
-import { nodeRandom } from '../../io/node/random.ts';
+import { restoreIo } from '../../history/archive/member-io.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import type { MemberIo } from '../../member/member-io.ts';
 import { importEtcdDirectory } from '../../member/start/import-etcd-directory.ts';
 import { type RestoreOptions, restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
-import { rocksStore } from '../../storage/backend/rocks.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { Imported } from '../../storage/etcd-file/import.ts';
 import { assertEtcdStopped } from './etcd-data.ts';
@@ -57,17 +49,6 @@ export function restoreConfig(settings: RestoreSettings): MemberConfig {
     serverVersion: ETCD_SERVER_VERSION,
   };
 }
-
-export const restoreIo = (): MemberIo => ({
-  clock: nodeClock,
-  random: nodeRandom,
-  disk: nodeDisk,
-  network: nodeNetwork,
-  backends: rocksStore(nodeDisk, { maxCacheBytes: planMemory(memoryLimitBytes()).bufferBytes }),
-  memoryLimitBytes: memoryLimitBytes(),
-  processMemory,
-  freeDiskBytes,
-});
 
 async function inFile<T>(path: string, work: Promise<T>): Promise<T> {
   return work.catch((error: unknown) => {

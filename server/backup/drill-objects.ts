@@ -9,7 +9,9 @@ import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { BackendValues } from '../archive/current-values.ts';
+import type { BackendValues } from '../../history/archive/current-values.ts';
+import { type Recording, readRecording, transformerOf } from '../../history/recording/format.ts';
+import { describeLacks } from '../../history/recording/notes.ts';
 import { archivedCopy, textOf } from '../archiver/drill-keys.ts';
 import { combine } from '../master/recovery/evidence.ts';
 import { findSettings } from '../master/recovery/settings.ts';
@@ -19,8 +21,6 @@ import { MASTERS_PREFIX } from '../master/state/records.ts';
 import type { SettingsRecord } from '../master/state/settings/record.ts';
 import { SETTINGS_RECORD } from '../master/state/settings/record.ts';
 import { type ClusterSettings, textIn } from '../master/state/settings/values.ts';
-import { type Recording, readRecording, transformerOf } from '../recording/format.ts';
-import { describeLacks } from '../recording/notes.ts';
 import { readRecordedRelease } from '../store-defaults.ts';
 
 /** A report lists this many different reasons. */

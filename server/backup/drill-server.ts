@@ -2,13 +2,14 @@ import { signingKey } from '../../apiserver/authn/token-keys.ts';
 import { featuresOf } from '../../apiserver/scheme/features.ts';
 import { startApiServer } from '../../apiserver/server.ts';
 import { assert } from '../../base/assert.ts';
+import { restoreIo } from '../../history/archive/member-io.ts';
+import { historyOf } from '../../history/in-store/serve.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import { startMember } from '../../member/member.ts';
 import { createPki, servingCertificate } from '../../pki/store.ts';
-import { restoreIo } from '../archive/snapshot-restore.ts';
 import type { Components } from '../components.ts';
 import type { Logger } from '../process/log.ts';
 import type { DrillCopy } from './drill.ts';
@@ -42,6 +43,7 @@ export async function serveCopy(
   assert(signing !== undefined, 'a generated key signs tokens');
   const server = await startApiServer({
     isReadOnlyCopy: true,
+    history: historyOf(),
     tuning: { features: featuresOf(release) },
     kv,
     storePrefix: stored.prefix,

@@ -10,12 +10,13 @@ import { bytesToRead, fromAnyBase, type OnProgress, raisedRevision, restoreInto 
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { restoreSettings } from '../../config/snapshot-options.ts';
+import { indexValues } from '../../history/archive/current-values.ts';
+import { restoreIo } from '../../history/archive/member-io.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
-import { indexValues } from '../archive/current-values.ts';
-import { restoreConfig, restoreIo } from '../archive/snapshot-restore.ts';
+import { restoreConfig } from '../archive/snapshot-restore.ts';
 import { findLayoutFault, layoutOf } from '../archiver/certificates.ts';
 import { findKeyProblems } from '../archiver/drill-keys.ts';
 import { nodeHost } from '../host/node.ts';

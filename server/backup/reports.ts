@@ -9,10 +9,10 @@ import { planRepairs } from '../../backup/repair/plan.ts';
 import { isSplit } from '../../backup/split.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
+import { replaySpace } from '../../history/archive/replay-space.ts';
+import { isRecorded } from '../../history/recording/format.ts';
 import { progressOf, TERMINAL, whileWaiting } from '../archive/progress.ts';
-import { replaySpace } from '../archive/replay-space.ts';
 import { departureData, describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
-import { isRecorded } from '../recording/format.ts';
 
 /** The result of a command, for `-o json` and as text. */
 export interface Report {

@@ -17,6 +17,8 @@ import type { CertDirectory } from '../../config/backup-options.ts';
 import { requireConsent } from '../../config/consent.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { indexValues } from '../../history/archive/current-values.ts';
+import { isRecorded, NOT_A_STORE } from '../../history/recording/format.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
@@ -24,7 +26,6 @@ import type { Backend } from '../../storage/backend/backend.ts';
 import { packedStore } from '../../storage/backend/packed.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
-import { indexValues } from '../archive/current-values.ts';
 import { progressOf, whileWaiting } from '../archive/progress.ts';
 import { restoreConfig } from '../archive/snapshot-restore.ts';
 import { checkCertificates, findLayoutFault, layoutOf, writeCertificates } from '../archiver/certificates.ts';
@@ -37,7 +38,6 @@ import { describeTrial, rejectStart } from '../master/recovery/losses.ts';
 import { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
-import { isRecorded, NOT_A_STORE } from '../recording/format.ts';
 import { pointData, type Report } from './reports.ts';
 
 /** Fills a backend with the restored state. */

@@ -12,13 +12,13 @@ import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { DeclaredRestore } from '../../config/member/declared-options.ts';
 import { DEFAULT_BUMP } from '../../config/snapshot-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { isRecorded, NOT_A_STORE } from '../../history/recording/format.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { foundingCluster } from '../../member/start/identity.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Host } from '../host/host.ts';
-import { isRecorded, NOT_A_STORE } from '../recording/format.ts';
 import type { BootstrapPlan } from './decide.ts';
 
 export interface BootstrapSources {

@@ -4,12 +4,12 @@ import type { Random } from '../../base/random.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
+import type { ArchiveUse } from '../../history/archive/open.ts';
 import type { Clock, Disk, FileReader, Network } from '../../io/interfaces.ts';
 import type { Ask } from '../../io/node/terminal.ts';
 import type { Access } from '../../kube-client/access.ts';
 import type { HttpRequest, HttpResponse } from '../../kube-client/connections.ts';
 import type { MemberIo } from '../../member/member-io.ts';
-import type { ArchiveUse } from '../archive/open.ts';
 import type { CallError } from '../process/connection.ts';
 
 /** All that a master or one of its commands uses of its machine. `node.ts` has the real one, and `chaos/sim/life` another. */

@@ -6,7 +6,7 @@ export const nodeHost: Host = {
   ...servingHost,
   // Most commands need no RocksDB.
   openStorage: async () => ({
-    ...(await import('../archive/snapshot-restore.ts')).restoreIo(),
+    ...(await import('../../history/archive/member-io.ts')).restoreIo(),
     soon: (run) => void setImmediate(run),
   }),
 };

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { RequestCounts } from '../../backup/object-store.ts';
-import { addRequests } from '../archive/requests.ts';
+import { addRequests } from '../../history/archive/requests.ts';
 import { PROOF_LIMITS } from '../master/backup/limits.ts';
 import type { ProofAssignment } from '../master/backup/reconcilers.ts';
 import type { Verdict } from '../master/backup/records.ts';

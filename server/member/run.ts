@@ -1,5 +1,7 @@
 import { Registry } from 'prom-client';
 import type { MemberOptions } from '../../config/member/options.ts';
+import { restoreIo } from '../../history/archive/member-io.ts';
+import { openArchive } from '../../history/archive/open.ts';
 import { planMemory } from '../../io/memory-plan.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
@@ -23,8 +25,6 @@ import { unary } from '../../rpc/service.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { serveRequest } from '../../takeover/requests.ts';
 import { takeEtcdData } from '../archive/etcd-data.ts';
-import { openArchive } from '../archive/open.ts';
-import { restoreIo } from '../archive/snapshot-restore.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import { eventLog, logReady, logStart } from './log.ts';

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { lendFile, listLent } from '../../io/node/lent-files.ts';
 import { heapLimitMib, ownHeapMib } from '../../io/node/memory.ts';
+import { onInterrupt } from '../../io/node/signals.ts';
 import { PROCESS_LIMITS } from './limits.ts';
-import { onInterrupt } from './signals.ts';
 
 /** The descriptor of a part's first socket to its parent, after the standard streams and the IPC channel. */
 export const FIRST_PIPE = 4;

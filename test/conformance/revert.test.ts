@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
 import { type RevertOptions, revert } from '../../cli/past/revert.ts';
 import type { Answer } from '../apiserver/kit/server.ts';
-import { deployment } from '../apiserver/past/shop.ts';
+import { deployment } from '../history/shop.ts';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { eventually } from '../kit/wait.ts';
 import { keelson, succeeds } from './undelete-kit.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Answer } from '../apiserver/kit/server.ts';
-import { comparable, crd, isSettled, SHOP, SHOP_RESOURCES } from '../apiserver/past/shop.ts';
+import { comparable, crd, isSettled, SHOP, SHOP_RESOURCES } from '../history/shop.ts';
 import { KEELSON, type Kubectl } from '../kit/cluster.ts';
 import { type RunResult, run } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { at, type Json } from '../../apiserver/scheme/json.ts';
+import { checkForkFlags } from '../../embed/load-fork.ts';
+import type { ForkImage } from '../../history/fork/image.ts';
+import { encodeFork } from '../../history/fork/saved-file.ts';
+import { readFork } from '../../history/fork/sources.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
-import type { ForkImage } from '../../server/fork/image.ts';
-import { checkForkFlags } from '../../server/fork/load.ts';
-import { encodeFork } from '../../server/fork/saved-file.ts';
-import { readFork } from '../../server/fork/sources.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { savedFork } from '../kit/saved-fork.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { Coverage } from '../../server/recording/coverage.ts';
-import { RECORDING_LIMITS } from '../../server/recording/limits.ts';
-import { includes } from '../../server/recording/notes.ts';
-import { recordedForm } from '../../server/recording/omissions.ts';
+import { Coverage } from '../../history/recording/coverage.ts';
+import { RECORDING_LIMITS } from '../../history/recording/limits.ts';
+import { includes } from '../../history/recording/notes.ts';
+import { recordedForm } from '../../history/recording/omissions.ts';
 
 const QUIET = { nowMs: 0, onChange: () => undefined };
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { replaySpace } from '../../server/archive/replay-space.ts';
-import { openScratch } from '../../server/process/scratch.ts';
+import { replaySpace } from '../../history/archive/replay-space.ts';
+import { openScratch } from '../../io/node/scratch.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 

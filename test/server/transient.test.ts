@@ -12,7 +12,7 @@ import { readText } from '../../config/files.ts';
 import { memberOptions } from '../../config/member/options.ts';
 import { Settings, tableOf } from '../../config/settings.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
-import { withArchive } from '../../server/archive/open.ts';
+import { withArchive } from '../../history/archive/open.ts';
 import { causeOf } from '../../server/process/ending.ts';
 import { lockedDirectory } from '../../server/process/locked-directory.ts';
 import { assertCanListen, checkDirectory } from '../../server/process/preflight.ts';

@@ -1,14 +1,14 @@
-/** Connects the forecast of `apiserver/past/restore` to the point and to the histories that have continued after it. */
+/** Connects the forecast of `history/recovery` to the point and to the histories that have continued after it. */
 
-import type { Allowed } from '../../../apiserver/past/restore/corrector.ts';
-import { forecastRestore, type LaterHistory, type RestoreForecast } from '../../../apiserver/past/restore/forecast.ts';
-import type { LaterState } from '../../../apiserver/past/restore/later-state.ts';
-import type { StoredState } from '../../../apiserver/past/restore/stored-point.ts';
 import { valueBuffer } from '../../../apiserver/store/object-store.ts';
 import type { Archive } from '../../../backup/archive.ts';
 import { readNewestValues } from '../../../backup/read/newest-values.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Allowed } from '../../../history/recovery/corrector.ts';
+import { forecastRestore, type LaterHistory, type RestoreForecast } from '../../../history/recovery/forecast.ts';
+import type { LaterState } from '../../../history/recovery/later-state.ts';
+import type { StoredState } from '../../../history/recovery/stored-point.ts';
 import type { KeyValue } from '../../../proto/gen/etcd.ts';
 import type { Host } from '../../host/host.ts';
 import { using, withTimeout } from '../../host/wait.ts';

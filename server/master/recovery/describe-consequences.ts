@@ -1,7 +1,7 @@
-import { NOT_PREDICTED } from '../../../apiserver/past/harms.ts';
-import type { KindCount } from '../../../apiserver/past/restore/counts.ts';
-import { type Affected, type Effect, kindText, sampleOf, TOPICS } from '../../../apiserver/past/restore/effects.ts';
 import { printable, printableProse } from '../../../base/printable.ts';
+import { NOT_PREDICTED } from '../../../history/harms.ts';
+import type { KindCount } from '../../../history/recovery/counts.ts';
+import { type Affected, type Effect, kindText, sampleOf, TOPICS } from '../../../history/recovery/effects.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 
 /** The forecast as `-o json` prints it. */

@@ -1,11 +1,11 @@
 /** Deletes the Secrets of tokens that an archive shows as deleted, if it is read only after its recovery. */
 
 import type { Secret } from '../../../apiserver/api/core/secret.ts';
-import { isToken } from '../../../apiserver/past/restore/differences.ts';
-import { StoredPoint } from '../../../apiserver/past/restore/stored-point.ts';
 import type { Archive } from '../../../backup/archive.ts';
 import { readNewestValues } from '../../../backup/read/newest-values.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { isToken } from '../../../history/recovery/differences.ts';
+import { StoredPoint } from '../../../history/recovery/stored-point.ts';
 import type { Host } from '../../host/host.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { commit, deletionOf, unchangedSince } from '../state/store.ts';

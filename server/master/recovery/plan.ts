@@ -1,5 +1,5 @@
-import type { RestoreForecast } from '../../../apiserver/past/restore/forecast.ts';
 import type { Random } from '../../../base/random.ts';
+import type { RestoreForecast } from '../../../history/recovery/forecast.ts';
 import { PROOF } from '../backup/records.ts';
 import { storePrefixOf } from '../settings/stored-secrets.ts';
 import {

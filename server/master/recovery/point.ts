@@ -1,8 +1,8 @@
 /** Reads the restored point from a member, or from rows that no member has opened. */
 
-import type { KeyRange } from '../../../apiserver/past/span.ts';
 import type { Timeline } from '../../../backup/archive.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { KeyRange } from '../../../history/span.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
 import { isGeneration } from '../state/generation/generation.ts';
 import { GENERATION } from '../state/generation/records.ts';

@@ -3,13 +3,13 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { createFailure } from '../../../config/usage-error.ts';
+import { interruptibly } from '../../../io/node/signals.ts';
 import { SETUP_CORDON_ANNOTATION } from '../../../workloads/components.ts';
 import { hasEnded } from '../../../workloads/controllers/core/pod-state.ts';
 import { readPodsOn } from '../../check/survey.ts';
 import { pending, waitFor } from '../../host/wait.ts';
 import { NOT_FOUND } from '../../master/state/admin-api.ts';
 import { podName } from '../../nodes/pod-state.ts';
-import { interruptibly } from '../../process/signals.ts';
 import { findPodLosses, ownerKindOf } from '../losses.ts';
 import type { Print } from '../model.ts';
 import { messageIn, type NodeApi } from '../node-api.ts';

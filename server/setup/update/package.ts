@@ -10,7 +10,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { isUnsupported, PREVIOUS_RELEASE } from '../../../base/version.ts';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
-import { onInterrupt } from '../../process/signals.ts';
+import { onInterrupt } from '../../../io/node/signals.ts';
 import { withLock } from '../apply.ts';
 import { aptInstall } from '../install.ts';
 import type { Facts, PackageFile, Step } from '../model.ts';

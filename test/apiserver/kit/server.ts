@@ -5,6 +5,7 @@ import { DEFAULT_SERVICE_NETWORK, parseServiceRanges } from '../../../apiserver/
 import type { IpRange } from '../../../apiserver/api/meta/ip.ts';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../apiserver/server.ts';
+import { historyOf } from '../../../history/in-store/serve.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
 import { createCa, issueClient, issueServing } from '../../../pki/certificate.ts';
 import { machineClock } from '../../../server/process/machine.ts';
@@ -84,6 +85,7 @@ export async function startWholeServer(
     clock: machineClock,
     random: nodeRandom,
     identity: 'test',
+    history: historyOf(),
     kv: wanted.kv ?? new MemoryKv(),
     otherStores: wanted.otherStores ?? [],
     storePrefix: '/registry',

@@ -1,5 +1,5 @@
-import type { DiffReport } from '../../../apiserver/past/reports.ts';
 import type { Cluster } from '../../../embed/keelson.d.ts';
+import type { DiffReport } from '../../../history/reports.ts';
 import { ask } from '../../embed/ask.ts';
 
 /** Matches the objects that every fork rewrites for its own CA, address and release: see docs/testing/fork.md. */

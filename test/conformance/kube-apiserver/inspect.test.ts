@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { crd, SHOP } from '../../apiserver/past/shop.ts';
+import { crd, SHOP } from '../../history/shop.ts';
 import { client, KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { startRealEtcd } from '../../kit/etcd.ts';
 import { run } from '../../kit/process.ts';

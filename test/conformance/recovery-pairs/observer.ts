@@ -1,7 +1,7 @@
 import type { TestContext } from 'node:test';
 import { planRestore } from '../../../backup/read/plan.ts';
 import { findArchive } from '../../../cli/flags/drill-options.ts';
-import { withArchive } from '../../../server/archive/open.ts';
+import { withArchive } from '../../../history/archive/open.ts';
 import type { Installation } from '../../kit/installation.ts';
 import { type Machine, WAIT } from '../../kit/masters.ts';
 import { eventually } from '../../kit/wait.ts';

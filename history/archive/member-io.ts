@@ -1,0 +1,21 @@
+import { planMemory } from '../../io/memory-plan.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { freeDiskBytes } from '../../io/node/free-space.ts';
+import { memoryLimitBytes, processMemory } from '../../io/node/memory.ts';
+import { nodeNetwork } from '../../io/node/network.ts';
+import { nodeRandom } from '../../io/node/random.ts';
+import type { MemberIo } from '../../member/member-io.ts';
+import { rocksStore } from '../../storage/backend/rocks.ts';
+
+/** Returns this machine, for a member that a command restores or runs by itself. */
+export const restoreIo = (): MemberIo => ({
+  clock: nodeClock,
+  random: nodeRandom,
+  disk: nodeDisk,
+  network: nodeNetwork,
+  backends: rocksStore(nodeDisk, { maxCacheBytes: planMemory(memoryLimitBytes()).bufferBytes }),
+  memoryLimitBytes: memoryLimitBytes(),
+  processMemory,
+  freeDiskBytes,
+});

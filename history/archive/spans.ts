@@ -1,0 +1,69 @@
+import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
+import { ArchiveError } from '../../backup/archive-error.ts';
+import { chainsOf } from '../../backup/chains.ts';
+import { isOfStore } from '../../backup/mirror-lineage.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
+import type { ArchivedSpan, PastArchive } from '../span.ts';
+import { openArchive } from './open.ts';
+import { replaySpace } from './replay-space.ts';
+import { SpanLoader } from './span-loader.ts';
+
+/** Opens an archive for an API server, without contacting it. */
+export function openPastArchive(settings: ArchiveSettings): PastArchive & { close(): void } {
+  const archive = openArchive(settings);
+  return { ...pastArchive(archive), close: () => archive.store.close() };
+}
+
+/**
+ * Presents a timeline to the API server. The default is a cluster's newest, together with those that the cluster wrote
+ * before a recovery or a resume.
+ */
+export function pastArchive(archive: Archive): PastArchive {
+  return {
+    async spans(clusterId, timeline) {
+      const timelines = await archive.timelines();
+      const own = timelines.findLast((each) => isOfStore(each, clusterId));
+      const chosen = timeline === undefined ? own : timelines.find(({ number }) => number === timeline);
+      if ((timeline ?? own) === undefined && timelines.length > 0)
+        throw new ArchiveError('FOREIGN', 'it belongs to another cluster');
+      if (chosen === undefined) return [];
+      const spans = await listSpans(archive, timeline === undefined ? lineageOf(chosen, timelines) : [chosen]);
+      return spans.map((span) => ({ ...span, isOfOtherTimeline: chosen !== own }));
+    },
+  };
+}
+
+/** Returns the spans of a lineage, oldest first, for one request. Errors: ArchiveError. */
+export async function listSpans(archive: Archive, lineage: readonly Timeline[]): Promise<readonly ArchivedSpan[]> {
+  const loader = new SpanLoader(archive, replaySpace());
+  let spans: readonly ArchivedSpan[] = [];
+  for (const timeline of lineage) {
+    // A revision must name one state.
+    const end = spans[0]?.from ?? Number.POSITIVE_INFINITY;
+    spans = spansOf(loader, await archive.list(timeline))
+      .filter(({ to }) => to < end)
+      .concat(spans);
+  }
+  return spans;
+}
+
+/**
+ * Returns a timeline, and then those of its cluster's earlier generations from which its data came. An earlier copy of
+ * a followed etcd is not among them: after a rollback, its revisions name other states.
+ */
+export function lineageOf(timeline: Timeline, all: readonly Timeline[]): readonly Timeline[] {
+  const parent = all.find(({ number }) => number === timeline.parent && number < timeline.number);
+  const isContinued = parent?.cluster === timeline.cluster && parent.generation !== timeline.generation;
+  return [timeline, ...(isContinued ? lineageOf(parent, all) : [])];
+}
+
+/** Returns one span from each base to the next. */
+function spansOf(loader: SpanLoader, listing: Listing): readonly ArchivedSpan[] {
+  return chainsOf(listing).flatMap(({ bases, end }) =>
+    bases.map((base, i): ArchivedSpan => {
+      const last = bases[i + 1] ?? end;
+      const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
+      return { ...bounds, open: (signal) => loader.open({ listing, base, last }, signal) };
+    }),
+  );
+}
