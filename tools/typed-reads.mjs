@@ -22,6 +22,7 @@ const READS_UNKNOWN_JSON = {
   'crd/conversion': 'answers of webhooks',
   'crd/scale.ts': 'fields of custom resources that a CRD names',
   'registry/own-writes.ts': 'the indexed fields that a definition names',
+  '../history/fork': "another cluster's objects, of any kind and version",
   '../history/revert': 'objects of every kind and version, including custom ones',
   '../workloads/controllers/autoscaling/metrics-client.ts': 'responses of the metrics APIs',
 };
