@@ -45,6 +45,18 @@ export class Ages {
         .reduce((most, { ageMs }) => Math.max(most, ageMs), runningMs(base, runs, nowMs));
   }
 
+  /** The same for the bases of timelines that follow each other, whose times add up. Errors: ArchiveError. */
+  async measureSeries(series: readonly TimelineBases[], nowMs: number): Promise<(base: Base) => number> {
+    const ages = new Map<Base, number>();
+    let laterMs = 0;
+    for (const own of series.toReversed()) {
+      const runs = await this.#readRuns(own);
+      for (const base of own.bases) ages.set(base, laterMs + runningMs(base, runs, nowMs));
+      laterMs = own.bases.reduce((most, base) => Math.max(most, ages.get(base) ?? 0), laterMs);
+    }
+    return (base) => ages.get(base) ?? 0;
+  }
+
   async #readRuns({ timeline, bases: [oldest] }: TimelineBases): Promise<readonly Run[]> {
     const runs = (this.#runs.get(timeline.id) ?? []).filter(({ last }) => oldest && isLater(last, oldest));
     this.#runs.set(timeline.id, runs);

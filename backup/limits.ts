@@ -31,8 +31,9 @@ export const ARCHIVER_LIMITS = {
   /** One audit in so many lists all timelines in any case, and one in so many the logs of earlier timelines. */
   auditsPerListing: 60,
   auditsPerRival: 10,
-  /** How often the leader applies the retention, at most. */
+  /** How often the leader applies the retention, at most, and how long it waits after its start. */
   pruneMs: 3_600_000,
+  firstPruneMs: 3_600_000,
   /** How often a follower checks the archive. It uploads entries itself that the leader has left for this long. */
   followerMs: 10_000,
   /** How long it waits for the leader to name its last upload, before it lists the archive instead. */

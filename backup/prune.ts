@@ -7,6 +7,7 @@ import { ARCHIVE_LIMITS } from './limits.ts';
 import type { StoredObject } from './object-store.ts';
 import { findTimelines } from './read/plan.ts';
 import type { OnProgress } from './read/restore.ts';
+import { isRecorded } from './recorded.ts';
 
 /** Which points stay restorable. Days and months are those of UTC. */
 export interface Retention {
@@ -20,8 +21,10 @@ export interface Retention {
 /** The objects of one timeline that retention does not need. */
 export interface Pruning {
   readonly timeline: Timeline;
-  /** The base from which the log is kept. */
+  /** The base from which the log is kept. That of a recording may be in a later timeline. */
   readonly anchor: Base;
+  /** The entry up to which the log becomes a gap. Undefined if the whole timeline is deleted. */
+  readonly lastIndex?: number;
   readonly objects: readonly StoredObject[];
   /** The records of gaps that the record of this pruning includes. */
   readonly gaps: readonly string[];
@@ -41,43 +44,62 @@ export async function planPruning(
   retention: Retention,
   { nowMs, timeline: only, ages = new Ages(archive) }: PruningOptions,
 ): Promise<readonly Pruning[]> {
-  const prunings: Pruning[] = [];
   const timelines = await findTimelines(archive, only);
   const all: TimelineBases[] = [];
   for (const timeline of only === undefined ? timelines : await findTimelines(archive, undefined))
     all.push({ timeline, bases: await archive.bases(timeline) });
-  for (const own of all.filter(({ timeline }) => only === undefined || timeline.number === only)) {
-    const { timeline, bases } = own;
+  const isChosen = ({ timeline }: TimelineBases): boolean => (only ?? timeline.number) === timeline.number;
+  const recorded = all.filter(({ timeline }) => isRecorded(timeline));
+  const histories = [...all.filter((own) => !recorded.includes(own)).map((own) => [own]), recorded];
+  const prunings: Pruning[] = [];
+  for (const history of histories.filter((each) => each.some(isChosen))) {
+    const [first] = history;
+    const bases = history.flatMap((own) => own.bases);
     const expired = basesBefore(bases, nowMs - retention.allMs, nowMs);
-    if (expired.length === 0) continue;
-    const ageOf = await ages.measure(own, all, nowMs);
+    if (first === undefined || expired.length === 0) continue;
+    const ageOf = await (history === recorded ? ages.measureSeries(history, nowMs) : ages.measure(first, all, nowMs));
     const anchor = await findAnchor(
       archive,
-      timeline,
-      expired.filter((base) => ageOf(base) >= retention.allMs),
+      history,
+      (base) => expired.includes(base) && ageOf(base) >= retention.allMs,
     );
     if (anchor === undefined) continue;
-    const older = bases.slice(0, bases.indexOf(anchor));
+    const older = bases.slice(0, bases.indexOf(anchor) + 1);
     const kept = new Set([
-      ...newestOfEach([...older, anchor], 'YYYY-MM-DD'.length, retention.daily),
-      ...newestOfEach([...older, anchor], 'YYYY-MM'.length, retention.monthly),
+      ...newestOfEach(older, 'YYYY-MM-DD'.length, retention.daily),
+      ...newestOfEach(older, 'YYYY-MM'.length, retention.monthly),
+      anchor,
     ]);
-    const sets = await archive.fileSets(timeline);
-    // The files that were uploaded around a base have the key that opens the masters' settings in it.
-    const needed = [...kept, anchor].flatMap(({ timeMs }) => [
-      sets.findLast((set) => set.timeMs < timeMs),
-      sets.find((set) => set.timeMs >= timeMs),
-    ]);
-    const files = sets.slice(0, -ARCHIVE_LIMITS.fileSets).filter((set) => !needed.includes(set));
-    const objects = [
-      ...older.filter((base) => !kept.has(base)),
-      ...(await listLogBefore(archive, timeline, anchor)),
-      ...files.filter(({ timeMs }) => timeMs < anchor.timeMs),
-    ];
-    const gaps = (await archive.gaps(timeline)).filter(({ last }) => last < anchor.index).map(({ name }) => name);
-    if (objects.length > 0) prunings.push({ timeline, anchor, objects, gaps });
+    const reached = history.slice(0, history.findIndex((own) => own.bases.includes(anchor)) + 1);
+    for (const own of reached.filter(isChosen)) prunings.push(await planTimeline(archive, own, { anchor, kept }));
   }
-  return prunings;
+  return prunings.filter(({ objects, lastIndex }) => objects.length > 0 || lastIndex === undefined);
+}
+
+/** Plans for the timeline of the anchor, or for an earlier one of the same history, which keeps no log. */
+async function planTimeline(
+  archive: Archive,
+  { timeline, bases }: TimelineBases,
+  { anchor, kept }: { readonly anchor: Base; readonly kept: ReadonlySet<Base> },
+): Promise<Pruning> {
+  const own = bases.filter((base) => kept.has(base));
+  const last = own.at(-1);
+  if (last === undefined) return { timeline, anchor, objects: await listTimeline(archive, timeline.number), gaps: [] };
+  const sets = await archive.fileSets(timeline);
+  // The files that were uploaded around a base have the key that opens the masters' settings in it.
+  const needed = own.flatMap(({ timeMs }) => [
+    sets.findLast((set) => set.timeMs < timeMs),
+    sets.find((set) => set.timeMs >= timeMs),
+  ]);
+  const files = sets.slice(0, -ARCHIVE_LIMITS.fileSets).filter((set) => !needed.includes(set));
+  const isEnded = last !== anchor;
+  const objects = [
+    ...(isEnded ? bases : bases.slice(0, bases.indexOf(anchor))).filter((base) => !kept.has(base)),
+    ...(await (isEnded ? archive.segments(timeline, 0) : listLogBefore(archive, timeline, anchor))),
+    ...files.filter(({ timeMs }) => timeMs < anchor.timeMs),
+  ];
+  const gaps = (await archive.gaps(timeline)).filter((gap) => gap.last < last.index).map(({ name }) => name);
+  return { timeline, anchor, lastIndex: last.index, objects, gaps };
 }
 
 /** Counts the objects that `prunings` delete and `others` do not. */
@@ -88,8 +110,9 @@ export function countBeyond(prunings: readonly Pruning[], others: readonly Pruni
 
 /** Deletes the objects. It can be interrupted and repeated, and may run while the cluster writes. */
 export async function prune(archive: Archive, pruning: Pruning, onProgress?: OnProgress): Promise<void> {
-  const { timeline, anchor, objects, gaps } = pruning;
-  await archive.recordGap(timeline, { first: 1, last: anchor.index });
+  const { timeline, lastIndex, objects, gaps } = pruning;
+  if (lastIndex === undefined) return removeTimeline(archive, { number: timeline.number, objects }, onProgress);
+  await archive.recordGap(timeline, { first: 1, last: lastIndex });
   await removeObjects(archive, objects, onProgress);
   for (const name of gaps) await archive.store.remove(name);
 }
@@ -130,9 +153,14 @@ function basesBefore(bases: readonly Base[], sinceMs: number, nowMs: number): re
   return (retained < 0 ? bases : bases.slice(0, retained)).filter(({ timeMs }) => timeMs <= sinceMs);
 }
 
-/** Returns the newest of the bases that is intact. Everything retained depends on it. */
-async function findAnchor(archive: Archive, timeline: Timeline, bases: readonly Base[]): Promise<Base | undefined> {
-  for (const base of [...bases].reverse()) {
+/** Returns the newest expired base that is intact. Everything retained depends on it. */
+async function findAnchor(
+  archive: Archive,
+  history: readonly TimelineBases[],
+  isExpired: (base: Base) => boolean,
+): Promise<Base | undefined> {
+  const expired = history.flatMap(({ timeline, bases }) => bases.filter(isExpired).map((base) => ({ timeline, base })));
+  for (const { timeline, base } of expired.reverse()) {
     try {
       await archive.check(timeline, base.name);
       return base;

@@ -1,5 +1,5 @@
 import { CREDENTIAL_FLAGS, NEW_MEMBER_FLAGS, RESTORE_FLAGS } from './snapshot-flags.ts';
-import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS } from './table/backup.ts';
+import { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS, KEEP_SETTINGS } from './table/backup.ts';
 
 const TIMELINE = { timeline: { type: 'integer', min: 1, help: 'use only this timeline' } } as const;
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'report what would be deleted, and delete nothing' } } as const;
@@ -40,6 +40,7 @@ export const BACKUP_REPAIR_FLAGS = {
 export const RECORDING_FLAGS = {
   kubeconfig: { type: 'file', help: 'record the Kubernetes cluster of this kubeconfig; it is only read' },
   context: { type: 'text', value: 'NAME', help: 'context of the kubeconfig (default: its current context)' },
+  'in-cluster': { type: 'switch', help: "record the cluster of this Pod, as the Pod's ServiceAccount" },
   'omit-namespaces': { type: 'list', value: 'NAMES', help: 'do not record the objects in these namespaces' },
   'omit-resources': {
     type: 'list',
@@ -52,6 +53,7 @@ export const RECORDING_FLAGS = {
 export const BACKUP_FOLLOW_FLAGS = {
   ...ARCHIVE_SETTINGS,
   ...ARCHIVE_ENCRYPTION,
+  ...KEEP_SETTINGS,
   ...RECORDING_FLAGS,
   endpoints: { type: 'list', value: 'URLS', help: 'back up the etcd cluster with these members' },
   ...CREDENTIAL_FLAGS,

@@ -6,7 +6,7 @@ import type { Retention } from '../backup/prune.ts';
 import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
 import { readBytes } from './files.ts';
 import type { Settings } from './settings.ts';
-import type { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './table/backup.ts';
+import type { ARCHIVE_ENCRYPTION, ARCHIVE_SETTINGS, KEEP_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
 import type { Flags } from './values.ts';
 
@@ -57,20 +57,26 @@ export function backupSettings(settings: Settings, environment: Environment): Ar
     ...forWriting(named, settings),
     ...(settings.mode === 'master' && { storePrefix: settings.get('etcd-prefix') }),
   };
+  const retention = checkedRetention(settings);
+  if (retention === undefined) return archive;
+  if (archive === undefined) throw new UsageError('--backup-keep-all needs --backup-url', 'backup-keep-all');
+  return { ...archive, retention };
+}
+
+/** Like `retentionOf`, and rejects settings that would have no effect or keep nothing. Errors: UsageError. */
+export function checkedRetention(settings: Flags<typeof KEEP_SETTINGS>): Retention | undefined {
   const allMs = settings.get('backup-keep-all');
   const thinning = (['backup-keep-daily', 'backup-keep-monthly'] as const).find((name) => settings.has(name));
   if (allMs === undefined && thinning !== undefined)
     throw new UsageError(`--${thinning} needs --backup-keep-all`, thinning);
-  if (allMs === undefined) return archive;
-  if (archive === undefined) throw new UsageError('--backup-keep-all needs --backup-url', 'backup-keep-all');
   // Elsewhere 0 often means no limit, and here it would delete all history.
   if (allMs === 0)
     throw new UsageError('--backup-keep-all must be positive; omit it to keep everything', 'backup-keep-all');
-  return { ...archive, retention: retentionOf(settings) };
+  return retentionOf(settings);
 }
 
 /** Returns the retention, or undefined if everything is kept. */
-export function retentionOf(settings: Flags<typeof RETENTION_SETTINGS>): Retention | undefined {
+export function retentionOf(settings: Flags<typeof KEEP_SETTINGS>): Retention | undefined {
   const allMs = settings.get('backup-keep-all');
   if (allMs === undefined) return undefined;
   return { allMs, daily: settings.get('backup-keep-daily'), monthly: settings.get('backup-keep-monthly') };

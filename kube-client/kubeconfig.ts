@@ -75,7 +75,8 @@ function openFile(path: string): KubeconfigFile {
   return { path, text: read.text, createError, readFile: readBytes };
 }
 
-function readBytes(path: string): Buffer {
+/** Reads a file of credentials. Errors: KubeconfigError. */
+export function readBytes(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {

@@ -1,7 +1,7 @@
 // `npm run package [-- FOLDER] [--only=tar,deb,rpm,image]`: builds a tarball, a Debian package, an RPM and a container
 // image that need neither Node nor npm. All have the same tree, and the Node that runs this program. It downloads
 // nothing. The manual is docs/start/install.md. `--tarball=FILE` saves time if `npm pack` has already written FILE from
-// this checkout. The folder also gets that npm package, the Helm chart, the wheel of the pytest plugin, a list of the
+// this checkout. The folder also gets that npm package, the Helm charts, the wheel of the pytest plugin, a list of the
 // components, and checksums.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { listComponents } from './components.mjs';
-import { writeChart } from './package/chart.mjs';
+import { writeCharts } from './package/chart.mjs';
 import { root, run, version } from './package/common.mjs';
 import { writeDebianPackage } from './package/deb.mjs';
 import { writeImage } from './package/image.mjs';
@@ -52,7 +52,7 @@ const npmPackage = `keelson-${version}.tgz`;
 copyFileSync(tarball, join(output, npmPackage));
 const componentList = `keelson-${version}-linux-${process.arch}.cdx.json`;
 writeFileSync(join(output, componentList), components);
-const files = [...packages, npmPackage, await writeChart({ scratch, output }), writeWheel(output), componentList];
+const files = [...packages, npmPackage, ...(await writeCharts({ scratch, output })), writeWheel(output), componentList];
 const sums = files.map(
   (name) =>
     `${createHash('sha256')

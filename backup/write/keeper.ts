@@ -46,7 +46,7 @@ export class Keeper {
       files: createJob('files', limits.filesMs, limits.filesMs),
       prune: createJob('prune', pruneMs, limits.auditMs),
     };
-    this.jobs.prune.delay(pruneMs);
+    this.jobs.prune.delay(Math.min(pruneMs, limits.firstPruneMs));
   }
 
   /** Starts the jobs that are due. A chain that is about to be replaced is not audited. */

@@ -155,7 +155,7 @@ function followCommand(exit: (code: number) => void): Command {
   const command = leafCommand('backup follow')
     .summary('back up any Kubernetes cluster or etcd continuously')
     .description(
-      'Writes the archive of continuous backup until it is stopped. With --kubeconfig, it lists and watches every resource of a Kubernetes cluster, and writes nothing to it. With --endpoints, it copies any etcd v3 cluster. If the cluster goes back to an earlier state, it starts a new timeline. Members of Keelson take --backup-url instead.',
+      'Writes the archive of continuous backup until it is stopped. With --kubeconfig or --in-cluster, it lists and watches every resource of a Kubernetes cluster, and writes nothing to it. With --endpoints, it copies any etcd v3 cluster. If the cluster goes back to an earlier state, it starts a new timeline. Members of Keelson take --backup-url instead.',
     );
   const given = addSettings(command, BACKUP_FOLLOW_FLAGS);
   command.addHelpText(

@@ -34,8 +34,8 @@ export const ARCHIVE_ENCRYPTION = settingsSection(
   },
 );
 
-/** How much of the archive the leader keeps, and how often masters prove it. */
-export const RETENTION_SETTINGS = settingsSection(
+/** How much of the archive its writer keeps. */
+export const KEEP_SETTINGS = settingsSection(
   { group: 'Continuous backup', modes: ['member', 'server', 'master', 'up'] },
   {
     'backup-keep-all': cluster('backup', {
@@ -54,6 +54,14 @@ export const RETENTION_SETTINGS = settingsSection(
       help: 'before that, the number of months that keep one base',
       default: '12',
     }),
+  },
+);
+
+/** The same, and how often masters prove the archive. */
+export const RETENTION_SETTINGS = settingsSection(
+  { group: 'Continuous backup', modes: ['member', 'server', 'master', 'up'] },
+  {
+    ...KEEP_SETTINGS,
     'backup-proof-interval': cluster('backup', {
       type: 'period',
       help: 'how often one of the masters tries a restore; 0 disables this',

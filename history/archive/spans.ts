@@ -2,6 +2,7 @@ import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
 import { isOfStore } from '../../backup/mirror-lineage.ts';
+import { isRecorded } from '../../backup/recorded.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { ArchivedSpan, PastArchive } from '../span.ts';
 import { openArchive } from './open.ts';
@@ -52,7 +53,10 @@ export async function listSpans(archive: Archive, lineage: readonly Timeline[]):
  * a followed etcd is not among them: after a rollback, its revisions name other states.
  */
 export function lineageOf(timeline: Timeline, all: readonly Timeline[]): readonly Timeline[] {
-  const parent = all.find(({ number }) => number === timeline.parent && number < timeline.number);
+  const earlier = all.filter(({ number }) => number < timeline.number);
+  // Pruning deletes whole timelines of a recording.
+  const parent =
+    earlier.find(({ number }) => number === timeline.parent) ?? (isRecorded(timeline) ? earlier.at(-1) : undefined);
   const isContinued = parent?.cluster === timeline.cluster && parent.generation !== timeline.generation;
   return [timeline, ...(isContinued ? lineageOf(parent, all) : [])];
 }

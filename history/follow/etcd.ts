@@ -54,6 +54,7 @@ async function copyOnce(
     cluster,
     isPaused,
     needsKey: settings.archive.needsKey,
+    retention: settings.archive.retention,
   });
   parts.archiver = archiver;
   const reason = await mirror.run().finally(() => kv.close());

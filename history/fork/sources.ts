@@ -10,6 +10,7 @@ import {
 import { type Files, newestFiles } from '../../backup/files.ts';
 import { planRestore } from '../../backup/read/plan.ts';
 import { bytesToRead, fromAnyBase, restoreInto } from '../../backup/read/restore.ts';
+import { isRecorded } from '../../backup/recorded.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
@@ -27,7 +28,7 @@ import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import { type BackendValues, indexValues } from '../archive/current-values.ts';
 import { withArchive } from '../archive/open.ts';
 import { replaySpace } from '../archive/replay-space.ts';
-import { isRecorded, type Period, type Recording } from '../recording/format.ts';
+import type { Period, Recording } from '../recording/format.ts';
 import { readLastPeriods } from '../recording/last-periods.ts';
 import { describeLacks, includes } from '../recording/notes.ts';
 import { isOmitted } from '../recording/omissions.ts';

@@ -5,6 +5,7 @@ import { aesGcm } from '../../apiserver/store/encryption/ciphers.ts';
 import { firstOf, identity, type ValueTransformer } from '../../apiserver/store/encryption/transformer.ts';
 import type { Timeline } from '../../backup/archive.ts';
 import type { Files } from '../../backup/files.ts';
+import { RECORDED_PREFIX } from '../../backup/recorded.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 
@@ -20,8 +21,6 @@ export const VALUES_OMITTED = 'backup.keelson/values-omitted';
 export const FIRST_REVISION = 10 ** 12;
 /** Stands for all resources, or with `.GROUP` for those of a group. */
 export const ALL = '*';
-
-const CLUSTER_PREFIX = 'recorded-';
 
 /** What the user has excluded. The lists are sorted. */
 export interface Omissions {
@@ -65,13 +64,11 @@ export interface Position {
 export function clusterName(uid: string, omissions: Omissions): string {
   const { namespaces, resources, secretValues } = omissions;
   const digest = createHash('sha256').update(JSON.stringify([namespaces, resources, secretValues]));
-  return `${CLUSTER_PREFIX}${uid}-${digest.digest('hex').slice(0, 8)}`;
+  return `${RECORDED_PREFIX}${uid}-${digest.digest('hex').slice(0, 8)}`;
 }
 
 export const isOfCluster = ({ cluster }: Timeline, uid: string): boolean =>
-  cluster.startsWith(`${CLUSTER_PREFIX}${uid}-`);
-
-export const isRecorded = ({ cluster }: Pick<Timeline, 'cluster'>): boolean => cluster.startsWith(CLUSTER_PREFIX);
+  cluster.startsWith(`${RECORDED_PREFIX}${uid}-`);
 
 /** A store that is restored from a recording would lack its allocations and keys. */
 export const NOT_A_STORE =

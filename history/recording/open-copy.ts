@@ -10,6 +10,7 @@ import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { planRestore } from '../../backup/read/plan.ts';
 import { bytesToRead, fromAnyBase, raiseRows, restoreInto } from '../../backup/read/restore.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
+import { isRecorded } from '../../backup/recorded.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
@@ -17,7 +18,7 @@ import type { MemberConfig } from '../../member/config.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { copyIo } from '../archive/copy-member.ts';
-import { FIRST_REVISION, isOfCluster, isRecorded } from './format.ts';
+import { FIRST_REVISION, isOfCluster } from './format.ts';
 import { RECORDING_LIMITS } from './limits.ts';
 
 /** The end of an archive. */

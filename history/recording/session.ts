@@ -93,7 +93,9 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
     writer: () => recording && { id: recording.generation, parent: end.timeline?.id },
     files: async () => keys,
     needsKey: options.archive.needsKey,
-    limits: { heartbeatMs: RECORDING_LIMITS.heartbeatMs },
+    retention: options.archive.retention,
+    // A Pod that restarts often must prune too.
+    limits: { heartbeatMs: RECORDING_LIMITS.heartbeatMs, firstPruneMs: 0 },
     // Any object records that the cluster had its state at that time. Without contact, only writes are uploaded.
     isPaused: () =>
       recorder?.mayBeArchived !== true || (!health.isCurrent && archiver.status().revision === member.machine.revision),

@@ -5,12 +5,12 @@ import { type Point, pointText } from '../../backup/format/names.ts';
 import type { StoredObject } from '../../backup/object-store.ts';
 import { isDisordered, listArchive, listedNotes, listedProblems } from '../../backup/read/plan.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
+import { isRecorded } from '../../backup/recorded.ts';
 import { planRepairs } from '../../backup/repair/plan.ts';
 import { isSplit } from '../../backup/split.ts';
 import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { replaySpace } from '../../history/archive/replay-space.ts';
-import { isRecorded } from '../../history/recording/format.ts';
 import { progressOf, TERMINAL, whileWaiting } from '../archive/progress.ts';
 import { departureData, describeDeparture, findLastDeparture } from '../master/backup/departure.ts';
 

@@ -10,6 +10,7 @@ import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { pruneRetention } from '../../config/backup-command-options.ts';
 import { BACKUP_PRUNE_FLAGS } from '../../config/backup-flags.ts';
 import { parseFlags } from '../../config/values.ts';
+import { lineageOf } from '../../history/archive/spans.ts';
 import { pruneReport } from '../../server/backup/deletions.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { archiveOn } from './kit.ts';
@@ -137,4 +138,28 @@ test("a prune takes the masters' retention from their directory or archive, and 
     await (typeof expected === 'number' ? pruned : assert.rejects(pruned, expected));
     assert.equal((await archive.bases(timeline)).length, typeof expected === 'number' ? expected : 5);
   }
+});
+
+test('the timelines of a recording age and thin out as one, so restarts do not grow the archive', async () => {
+  const archive = archiveOn(new MemoryStore());
+  const recorded = { cluster: 'recorded-c', createdMs: 0 };
+  // A restart every eight hours, from 1 to 10 January. Each timeline runs for an hour.
+  for (let number = 1; number <= 30; number++) {
+    const timeline = await archive.claim({ number, ...recorded, generation: String(number), parent: number - 1 });
+    const point = { index: 1, revision: number, timeMs: Date.parse('2026-01-01T00:00Z') + (number - 1) * 8 * HOUR_MS };
+    await archive.write(timeline, baseName(number, point), []);
+    await idle(archive, point, 60, number);
+  }
+  const retention = { allMs: 2.5 * HOUR_MS, daily: 3, monthly: 0 };
+  const now = { nowMs: Date.parse('2026-01-10T17:00Z') };
+  for (const pruning of await planPruning(archive, retention, now)) await prune(archive, pruning);
+  const timelines = await archive.timelines();
+  const listings = await Promise.all(timelines.map((timeline) => archive.list(timeline)));
+  assert.deepEqual(
+    listings.map(({ timeline, bases, segments }) => `${timeline.number}: ${bases.length} ${segments.length}`),
+    ['24: 1 0', '27: 1 0', '28: 1 60', '29: 1 60', '30: 1 60'],
+  );
+  assert.deepEqual(listings.flatMap(holesOf), []);
+  assert.deepEqual(lineageOf(timelines.at(-1) ?? assert.fail(), timelines), timelines.toReversed());
+  assert.deepEqual(await planPruning(archive, retention, now), []);
 });

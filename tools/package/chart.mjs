@@ -4,11 +4,18 @@ import { gzipSync } from 'node:zlib';
 import { root, version } from './common.mjs';
 import { appendToTar } from './tar.mjs';
 
-/** Packs the Helm chart without Helm, and returns the file's name. @param {{ scratch: string, output: string }} folders */
-export async function writeChart({ scratch, output }) {
-  const [archive, name] = [join(scratch, 'chart.tar'), `keelson-chart-${version}.tgz`];
-  const options = ['--transform=s/^chart/keelson/', '--mode=u=rwX,go=rX'];
-  await appendToTar(archive, [...options, '-C', join(root, 'packaging'), 'chart']);
-  writeFileSync(join(output, name), gzipSync(readFileSync(archive)));
-  return name;
+/** The folders of the Helm charts in `packaging`, and their names. */
+const CHARTS = { chart: 'keelson', 'recorder-chart': 'keelson-recorder' };
+
+/** Packs the charts without Helm, and returns the files' names. @param {{ scratch: string, output: string }} folders */
+export function writeCharts({ scratch, output }) {
+  return Promise.all(
+    Object.entries(CHARTS).map(async ([folder, chart]) => {
+      const [archive, name] = [join(scratch, `${folder}.tar`), `${chart}-chart-${version}.tgz`];
+      const options = [`--transform=s/^${folder}/${chart}/`, '--mode=u=rwX,go=rX'];
+      await appendToTar(archive, [...options, '-C', join(root, 'packaging'), folder]);
+      writeFileSync(join(output, name), gzipSync(readFileSync(archive)));
+      return name;
+    }),
+  );
 }

@@ -13,6 +13,7 @@ import { startKubeMaster, writeKubeconfig, writeTokens } from '../../kit/kuberne
 import { output, type Running, run, start } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
 import { KUBE_APISERVER, KubeApi } from './kit.ts';
+import { startRecorderChart } from './recorder-chart.ts';
 
 const SHOP = '/api/v1/namespaces/shop';
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -148,7 +149,7 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
     await untilHealth(/"health":"true"/);
   });
 
-  it('misses no version after a kill, with its directory or only with the archive', async () => {
+  it('misses no version after a kill, with its directory or in the Pod of the chart', async () => {
     // With writes, the first process uploads often enough even on a busy machine.
     const busy = { metadata: { generateName: 'busy-' } };
     const writer = setInterval(() => void api.call('POST', '/api/v1/namespaces/private/configmaps', busy), 500);
@@ -166,7 +167,7 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
     assert.equal(await follower.stop(), 0);
     await rm(at('copy'), { recursive: true });
     await paint('grey');
-    follow();
+    follower = await startRecorderChart(api, { folder: folder.path, metricsUrl: new URL(healthUrl).origin });
     await untilShown('cm/paint', /"white" -> "grey"\n.*"red" -> "green"\n/s);
     assert.equal(await timelines(), 2);
   });
