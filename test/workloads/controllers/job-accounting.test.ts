@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { type TestContext, test } from 'node:test';
+import type { ControllerRecord } from '../../../apiserver/controller-api/record.ts';
 import { BASELINE_FEATURES } from '../../../apiserver/scheme/features.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { jobController } from '../../../workloads/controllers/batch/job.ts';
 import { JobBackoff } from '../../../workloads/controllers/batch/job-backoff.ts';
+import { jobOrphansController } from '../../../workloads/controllers/batch/job-orphans.ts';
 import { isEnough } from '../../../workloads/controllers/batch/job-policies.ts';
 import { countEnded, TRACKING } from '../../../workloads/controllers/batch/job-tracking.ts';
 import { type Body, denied, pod, storageCluster } from '../storage/kit.ts';
@@ -11,11 +14,11 @@ import { type Body, denied, pod, storageCluster } from '../storage/kit.ts';
 const labels = { app: 'work' };
 const INDEX = 'batch.kubernetes.io/job-completion-index';
 
-async function withJob(t: TestContext, spec: object, controller = jobController()) {
+async function withJob(t: TestContext, spec: object, controller = jobController(), ...others: ControllerRecord[]) {
   let clock: Clock | undefined;
   const s = storageCluster(t, (manual) => {
     clock = manual;
-    return [controller];
+    return [controller, ...others];
   });
   const template = { metadata: { labels }, ...pod([], { restartPolicy: 'Never' }) };
   await s.create('job', 'j', { spec: { manualSelector: true, selector: { matchLabels: labels }, template, ...spec } });
@@ -57,6 +60,41 @@ test('a Job counts an adopted Pod, which names it once', async (t) => {
   assert.deepEqual([s.names(), await s.conditions()], [['old'], ['SuccessCriteriaMet', 'Complete']]);
   assert.equal((await s.get('pod', 'old')).metadata.ownerReferences.length, 1);
 });
+
+for (const late of ['adoption', 'cleanup'])
+  test(`an orphan with the tracking finalizer is counted if its ${late} is written last`, async (t) => {
+    const gate = new EventEmitter();
+    const [held, released] = [once(gate, 'held'), once(gate, 'released')];
+    const delayed = (record: ControllerRecord): ControllerRecord => ({
+      ...record,
+      reconcile(key, tools) {
+        const update = tools.update.bind(tools);
+        tools.update = async (...call: [Body, Body, Body, Body?]): Promise<Body> => {
+          gate.emit('held');
+          await released;
+          return update(...call);
+        };
+        return record.reconcile(key, tools);
+      },
+    });
+    const s = await (late === 'adoption'
+      ? withJob(t, {}, delayed(jobController()), jobOrphansController)
+      : withJob(t, {}, jobController(), delayed(jobOrphansController)));
+    await s.orphan('old', { finalizers: [TRACKING] });
+    await s.lead();
+    await held;
+    const { ownerReferences, finalizers } = (await s.get('pod', 'old')).metadata;
+    gate.emit('released');
+    assert.deepEqual(
+      [ownerReferences?.length, finalizers],
+      late === 'adoption' ? [undefined, undefined] : [1, [TRACKING]],
+    );
+    await s.advance();
+    assert.deepEqual((await s.get('pod', 'old')).metadata.finalizers, [TRACKING]);
+    await s.report('old', 'Succeeded');
+    assert.deepEqual([s.names(), await s.conditions()], [['old'], ['SuccessCriteriaMet', 'Complete']]);
+    assert.equal((await s.get('pod', 'old')).metadata.finalizers, undefined);
+  });
 
 test('a Job that is suspended as its last Pod succeeds is complete', async (t) => {
   const s = await withJob(t, {});

@@ -1,4 +1,5 @@
 /** Disturbances that apply to the objects of any family. */
+import { isTracked } from '../../../../workloads/controllers/batch/job-tracking.ts';
 import type { Draw } from '../families/draw.ts';
 import { registerAgain } from '../families/nodes.ts';
 import { ALL_KINDS, type Body, type Kind } from '../kinds.ts';
@@ -45,6 +46,11 @@ const recreate: DrawDisturbance = (draw) => {
   const form = draw.one(...FORMS);
   const order = draw.shuffled(SAVED);
   const way = draw.one('orphaning', 'orphaning', 'cascading', 'unattended');
+  const adoptable: Form = (saved) => {
+    const object = form(saved);
+    if (object.metadata.ownerReferences === undefined) Object.assign(object.metadata, untracked(object));
+    return object;
+  };
   const orphan = (state: State, kind: Kind): readonly Write[] =>
     namesOf(state, kind).map((name) => remove(kind, name, { propagationPolicy: 'Orphan' }));
   return {
@@ -53,7 +59,10 @@ const recreate: DrawDisturbance = (draw) => {
     plan: (state) =>
       present(state, order)
         .slice(0, 1)
-        .flatMap((kind) => [(way === 'orphaning' ? orphan : destroyAll)(state, kind), createAll(state, kind, form)]),
+        .flatMap((kind) => [
+          (way === 'orphaning' ? orphan : destroyAll)(state, kind),
+          createAll(state, kind, adoptable),
+        ]),
   };
 };
 
@@ -65,7 +74,7 @@ const strip: DrawDisturbance = (draw) => {
     state
       .sorted(kind)
       .filter(({ metadata }) => metadata[field] !== undefined)
-      .map(({ metadata }) => patch(kind, metadata.name, { metadata: { [field]: null } }));
+      .map((object) => patch(kind, object.metadata.name, { metadata: { ...untracked(object), [field]: null } }));
   return {
     name: `strip ${field}`,
     isUnattended: draw.one(true, false),
@@ -91,6 +100,13 @@ const deleteNode: DrawDisturbance = (draw) => {
 };
 
 export const DISTURBANCES: readonly DrawDisturbance[] = [restore, restoreUnattended, recreate, strip, deleteNode];
+
+/**
+ * Returns the metadata that removes the finalizers of a Job's Pod, for a write that leaves the Pod to be adopted.
+ * Upstream removes an orphan's tracking finalizer in one worker, without a precondition, while another adopts the Pod
+ * and adds the finalizer. The later write wins. Source: pkg/controller/job handleSingleOrphanPod.
+ */
+const untracked = (object: Body): Body => (isTracked(object) ? { finalizers: null } : {});
 
 /** Returns all kinds, or every third time only most. Without ServiceAccounts, no Pod could be created. */
 const drawPart = (draw: Draw, kinds: readonly Kind[]): readonly Kind[] =>
