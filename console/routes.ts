@@ -7,7 +7,7 @@ import { type Kind, listPath, readKinds } from '../kube-client/kinds.ts';
 import { lineDiff } from '../kube-client/objects/line-diff.ts';
 import { isSecret, masked } from '../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../kube-client/objects/stored-object.ts';
-import { askPast } from '../kube-client/past.ts';
+import { askPast, servedPast } from '../kube-client/past.ts';
 import { StatusError } from '../kube-client/status-error.ts';
 import { UsageReader } from '../kube-client/usage/reader.ts';
 import { isAllowed, type Right } from './cluster/access.ts';
@@ -202,7 +202,7 @@ function deletedRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest
       dryRun: body['dryRun'] === true ? 'All' : undefined,
       skipExisting: body['skipExisting'] === true ? 'true' : undefined,
     };
-    return undeleteWithNotes(sessionOf(request).api, parameters);
+    return undeleteWithNotes(servedPast(sessionOf(request).api), parameters);
   });
 }
 

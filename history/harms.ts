@@ -6,7 +6,7 @@ import type { Consequence, Consequences, Harm } from './reports.ts';
 /** The wording of harms and consequences, which the server, the commands and the console share. */
 
 /** The harms that the parameter `allow` and the flags `--allow-HARM` can permit. */
-export const ALLOWABLE: readonly Harm[] = ['data-loss', 'cascade', 'rerun', 'tokens'];
+export const ALLOWABLE: readonly Harm[] = ['data-loss', 'cascade', 'rerun', 'tokens', 'empty-claims'];
 
 /** The limit of every forecast. */
 export const NOT_PREDICTED = "only Kubernetes' built-in controllers are predicted, not operators or other programs";
@@ -16,6 +16,7 @@ const WORDS: Readonly<Record<Harm, { readonly ofWrite: string; readonly ofObject
   cascade: { ofWrite: 'delete objects outside the selection', ofObject: 'outside the selection' },
   rerun: { ofWrite: 'run finished work again', ofObject: 'runs again' },
   tokens: { ofWrite: 'make a deleted token valid again', ofObject: 'is valid again' },
+  'empty-claims': { ofWrite: 'start with an empty volume', ofObject: 'is empty' },
   kept: { ofWrite: 'delete an object that asks to be kept', ofObject: 'asks to be kept' },
 };
 

@@ -52,6 +52,20 @@ export const isKind = ({ definition }: Pick<Located, 'definition'>, ...kinds: re
 /** Events expire, and only describe other objects. */
 export const expires = ({ strategy }: ResourceDefinition): boolean => strategy.ttlSeconds !== undefined;
 
+/** A decoded object. One from a cluster's API has a resourceVersion that is not the revision of its value. */
+export type Decoded = StoredObject & { readonly resourceVersion?: string | undefined };
+
+/** Decodes a decrypted value. Errors: UnreadableValue, ApiError. */
+export type ObjectDecoder = (place: Located, plain: Buffer) => Promise<Decoded>;
+
+interface Parts {
+  readonly store: Decrypter;
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  /** Default: as a store's value. */
+  readonly decode?: ObjectDecoder | undefined;
+}
+
 type Decrypter = Pick<ObjectStore, 'prefix' | 'reveal'>;
 type States = Pick<Past, 'now' | 'states'>;
 
@@ -63,9 +77,10 @@ export class PastObjects {
   readonly #catalog: Catalog;
   readonly #clock: Clock;
   readonly #past: States;
+  readonly #decode: ObjectDecoder | undefined;
   readonly #namespaceUids = new Map<string, Promise<string | undefined>>();
 
-  constructor(parts: { readonly store: Decrypter; readonly catalog: Catalog; readonly clock: Clock }, past: States) {
+  constructor(parts: Parts, past: States) {
     const namespaces = builtIn(parts.catalog, '', 'v1', 'namespaces');
     const crds = builtIn(parts.catalog, 'apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
     if (namespaces === undefined || crds === undefined) throw internalError('namespaces or CRDs are not served');
@@ -75,6 +90,7 @@ export class PastObjects {
     this.#catalog = parts.catalog;
     this.#clock = parts.clock;
     this.#past = past;
+    this.#decode = parts.decode;
   }
 
   locate(definition: ResourceDefinition, namespace: string, name: string): Located {
@@ -166,10 +182,10 @@ export class PastObjects {
   }
 
   /** Decodes a value in the version in which it was stored. Returns the reason if that fails. */
-  async decode(definition: ResourceDefinition, { key, value }: PastValue): Promise<StoredObject | string> {
+  async decode(definition: ResourceDefinition, { key, value }: PastValue): Promise<Decoded | string> {
     try {
       const plain = await withKeys(() => this.#store.reveal(groupResource(definition), key, value));
-      return decodeUnconverted(definition, plain);
+      return await (this.#decode?.(this.locateKey(definition, key), plain) ?? decodeUnconverted(definition, plain));
     } catch (error) {
       if (error instanceof KeyUnavailable) return error.message;
       if (error instanceof TransformError) return 'it cannot be decrypted with the present keys';

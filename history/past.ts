@@ -174,10 +174,16 @@ export class Past {
   /** Describes the changes that the searches so far could not see: those in gaps, and after the end of an archive. */
   limitations(): readonly string[] {
     const { live } = this.#parts;
-    const end = live.source === 'archive' && `the archive ends at ${revisionText(live.to, live.toMs)}`;
+    const end = live.source === 'archive' && `the archive ends at ${revisionText(this.#lastStored(), live.toMs)}`;
     return [gapsText([...this.#gaps.values()]), end && `${end}, and later changes are unknown`].flatMap(
       (text) => text || [],
     );
+  }
+
+  /** Returns the last revision of the store or the archive. A cluster's present may follow the latter. */
+  #lastStored(): number {
+    const { live } = this.#parts;
+    return (live.source === 'archive' ? live.all.at(-1)?.to : undefined) ?? live.to;
   }
 
   #archiveHint(): string {
@@ -235,7 +241,7 @@ export class Past {
   async #open(entry: ArchivedSpan): Promise<Span> {
     if (this.#opened?.entry === entry) return this.#opened.span;
     this.#opened = undefined;
-    this.#identity ??= this.#identityAt(this.now);
+    this.#identity ??= this.#identityAt({ span: this.live, revision: this.#lastStored() });
     const now = await this.#identity;
     const span = await entry.open(this.#parts.signal).catch(unreadable);
     // The id of a cluster derives from its flags, so an unrelated one may have had the same.

@@ -46,7 +46,7 @@ export type DeletedReport = {
 };
 
 /** An effect that cannot be taken back. `kept` is the deletion of an object that asks to be kept. */
-export type Harm = 'data-loss' | 'cascade' | 'rerun' | 'tokens' | 'kept';
+export type Harm = 'data-loss' | 'cascade' | 'rerun' | 'tokens' | 'empty-claims' | 'kept';
 
 /** An object that a built-in controller deletes because of a write. */
 export type Consequence = ObjectName & {

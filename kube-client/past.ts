@@ -9,12 +9,23 @@ export const NO_HISTORY = 501;
 /** The parameters of a request. Undefined ones are not sent. */
 export type PastParameters = Readonly<Record<string, string | undefined>>;
 
+export type PastOperation = 'history' | 'diff' | 'deleted' | 'undelete' | 'revert';
+
+/** A cluster, and the server or archive that knows its past. */
+export interface PastCluster {
+  readonly api: KubeClient;
+  /** Returns the report. Errors: StatusError. */
+  ask(operation: PastOperation, parameters: PastParameters): Promise<unknown>;
+}
+
+/** Returns a cluster whose own API server knows its past. */
+export const servedPast = (api: KubeClient): PastCluster => ({
+  api,
+  ask: (operation, parameters) => askPast(api, operation, parameters),
+});
+
 /** Sends a request about the past, which only Keelson's API server serves. Errors: StatusError. */
-export async function askPast(
-  api: KubeClient,
-  operation: 'history' | 'diff' | 'deleted' | 'undelete' | 'revert',
-  parameters: PastParameters,
-): Promise<unknown> {
+export async function askPast(api: KubeClient, operation: PastOperation, parameters: PastParameters): Promise<unknown> {
   const response = await api.sendForText({
     method: operation === 'undelete' ? 'POST' : 'GET',
     path: `/keelson/v1/${operation}?${searchOf(parameters)}`,

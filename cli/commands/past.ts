@@ -3,6 +3,7 @@ import { EXIT } from '../../config/usage-error.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { PAST_ARCHIVE_FLAGS } from '../flags/past-flags.ts';
 import type { ReadOptions, UndeleteOptions } from '../past/commands.ts';
+import type { Dialog } from '../past/dialog.ts';
 import type { RevertOptions } from '../past/revert.ts';
 import { addOutput } from './output.ts';
 
@@ -16,6 +17,12 @@ const RERUN = [
   'also bring back Jobs and Pods that have finished since, which then run again',
 ] as const;
 const TOKENS = ['--allow-tokens', 'also bring back the Secrets of deleted tokens, which are then valid again'] as const;
+const EMPTY_CLAIMS = ['--allow-empty-claims', 'from an archive: also create claims whose volumes are gone'] as const;
+const YES = ['-y, --yes', 'do not ask for confirmation'] as const;
+
+/** A plan must not precede a report in JSON. */
+const dialogFor = async ({ output }: { readonly output: string }): Promise<Dialog> =>
+  (await import('../past/dialog.ts')).terminalDialog(output === 'json' ? process.stderr : process.stdout);
 
 const clusterCommand = (name: string): Command =>
   new Command(name)
@@ -77,7 +84,7 @@ export function undeleteCommand(exit: (code: number) => void): Command {
   const command = clusterCommand('undelete')
     .summary('bring back deleted objects by name, label or time, with their dependents')
     .description(
-      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete routinely. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken, an object is rejected or would do harm, or nothing is selected.',
+      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete routinely. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. With --backup-url, it works on any Kubernetes cluster: it plans from that archive, asks, and writes by ordinary requests, so the objects get new UIDs.\nThe exit code is 1 if a name is taken, an object is rejected or would do harm, or nothing is selected.',
     )
     .argument('[object...]', 'KIND/NAME, with any name of the kind that kubectl accepts')
     .option('-n, --namespace <NAME>', `${OF_OBJECT}, or of a selection (default: the whole cluster)`)
@@ -92,7 +99,11 @@ export function undeleteCommand(exit: (code: number) => void): Command {
     .option(...CASCADE)
     .option(...RERUN)
     .option(...TOKENS)
-    .option('--list', 'list the deleted objects of --namespace, or of the whole cluster; it can also read an archive')
+    .option(...EMPTY_CLAIMS)
+    .option('--all', "from an archive: restore everything that is missing, except Nodes and the provider's own objects")
+    .option('--other-cluster', 'from an archive: write to a cluster that is not the recorded one')
+    .option(YES[0], `from an archive: ${YES[1]}`)
+    .option('--list', 'list the deleted objects of --namespace, or of the whole cluster')
     .addHelpText(
       'after',
       `
@@ -101,13 +112,14 @@ Examples:
   keelson undelete namespace/shop --dry-run
   keelson undelete deploy/web -n shop --at "10m ago"
   keelson undelete --since 10m --dry-run
-  keelson undelete -n shop -l owner=helm,name=web    # reverses helm uninstall web -n shop`,
+  keelson undelete -n shop -l owner=helm,name=web    # reverses helm uninstall web -n shop
+  keelson undelete --all --other-cluster --backup-url s3://backups/prod --backup-key-file backup.key`,
     );
   const print = addOutput(command);
   const archive = addSettings(command, PAST_ARCHIVE_FLAGS);
-  return command.action(async (words: string[], options: UndeleteOptions) => {
+  return command.action(async (words: string[], options: UndeleteOptions & { readonly output: string }) => {
     const { undelete } = await import('../past/commands.ts');
-    const { data, text, isComplete } = await undelete(words, { ...options, archive });
+    const { data, text, isComplete } = await undelete(words, { ...options, archive }, await dialogFor(options));
     print(data, text);
     if (!isComplete) exit(EXIT.failure);
   });
@@ -118,7 +130,7 @@ export function revertCommand(exit: (code: number) => void): Command {
   const command = clusterCommand('revert')
     .summary('undo the changes of an object, a namespace, a Helm release or a field manager')
     .description(
-      'Returns objects to their state at a time. It shows the diff and what controllers will delete, skips what cannot be taken back, asks for confirmation, and writes with your own permissions. Status, generated objects and the fields of controllers stay. Deleted objects come back as with undelete.\nAfterwards it lists what still differs. The exit code is 1 unless all of that is marked "keep".',
+      'Returns objects to their state at a time. It shows the diff and what controllers will delete, skips what cannot be taken back, asks for confirmation, and writes with your own permissions. Status, generated objects and the fields of controllers stay. Deleted objects come back as with undelete. With --backup-url, it plans from that archive, and works on any Kubernetes cluster.\nAfterwards it lists what still differs. The exit code is 1 unless all of that is marked "keep".',
     )
     .argument('[object...]', 'KIND/NAME; namespace/NAME includes the objects in it')
     .requiredOption('--to <TIME>', `the time to return to: ${TIME}`)
@@ -133,8 +145,9 @@ export function revertCommand(exit: (code: number) => void): Command {
     .option(...CASCADE)
     .option(...RERUN)
     .option(...TOKENS)
+    .option(...EMPTY_CLAIMS)
     .option('--dry-run', 'show the diff and what would be rejected, and write nothing')
-    .option('-y, --yes', 'do not ask for confirmation')
+    .option(...YES)
     .option(...SECRETS)
     .addHelpText(
       'after',
@@ -146,10 +159,10 @@ Examples:
   keelson revert --release web -n shop --to "10m ago" --delete-created    # reverses helm upgrade`,
     );
   const print = addOutput(command);
+  const archive = addSettings(command, PAST_ARCHIVE_FLAGS);
   return command.action(async (words: string[], options: RevertOptions & { readonly output: string }) => {
-    const { revert, terminalDialog } = await import('../past/revert.ts');
-    const dialog = terminalDialog(options.output === 'json' ? process.stderr : process.stdout);
-    const { data, text, isComplete } = await revert(words, options, dialog);
+    const { revert } = await import('../past/revert.ts');
+    const { data, text, isComplete } = await revert(words, { ...options, archive }, await dialogFor(options));
     print(data, text);
     if (!isComplete) exit(EXIT.failure);
   });

@@ -1,7 +1,7 @@
 import { section } from '../../config/setting.ts';
 
-/** The flags with which `history`, `diff` and `undelete --list` read an archive. Each of them selects that. */
-export const PAST_ARCHIVE_FLAGS = section({ group: 'Read an archive instead of a server' }, {
+/** The flags with which `history`, `diff`, `undelete` and `revert` read an archive. Each of them selects that. */
+export const PAST_ARCHIVE_FLAGS = section({ group: 'Read the past from an archive' }, {
   'backup-url': { type: 'text', value: 'URL', help: 'read this archive: file:///DIR or s3://BUCKET/PREFIX' },
   'backup-key-file': { type: 'file', help: 'keys that encrypt the archive' },
   'from-archive': {

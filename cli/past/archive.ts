@@ -5,6 +5,8 @@ import { type Given, givenOf } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { withArchive } from '../../history/archive/open.ts';
 import type { ArchiveReader } from '../../history/archive/reader.ts';
+import { isArchivedCluster } from '../../history/by-request/identity.ts';
+import type { KubeClient } from '../../kube-client/client.ts';
 import { findKind } from '../../kube-client/kind-names.ts';
 import { searchOf } from '../../kube-client/past.ts';
 import { printProgress, whileWaiting } from '../../server/archive/progress.ts';
@@ -17,8 +19,8 @@ export interface ArchiveChoice {
   /** The namespace of a named object. Default: `default`. */
   readonly namespace?: string | undefined;
   readonly timeline?: string | undefined;
-  /** Set if the user has asked a cluster that has no history. Its UID is that of kube-system, if known. */
-  readonly insteadOf?: { readonly clusterUid: string | undefined };
+  /** The cluster that the user has asked, and that has no history. */
+  readonly insteadOf?: KubeClient;
 }
 
 /** Runs a command on the archive that `given` selects, as for a drill. Errors: UsageError, ExitError, ArchiveError. */
@@ -28,17 +30,28 @@ export async function withArchiveSource<T>(
   work: (source: PastSource) => Promise<T>,
 ): Promise<T> {
   checkNamespace(namespace);
+  return withReader(given, { timeline }, async (reader) => {
+    if (insteadOf !== undefined) checkCluster(await isArchivedCluster(reader, insteadOf, namespace ?? 'default'));
+    return whileWaiting('Reading the archive', work(sourceOf(reader, namespace ?? 'default')));
+  });
+}
+
+/** Opens the archive that `given` selects. Errors: UsageError, ExitError, ArchiveError. */
+export async function withReader<T>(
+  given: Given,
+  { timeline }: Pick<ArchiveChoice, 'timeline'>,
+  work: (reader: ArchiveReader) => Promise<T>,
+): Promise<T> {
   const flags = new Map(givenOf(DRILL_FLAGS, given));
   if (timeline !== undefined) flags.set('timeline', timeline);
   const settings = readerSettings(flags);
   const ending = new AbortController();
-  const reading = withArchive(settings.archive, async (archive) => {
-    const reader = await openArchiveReader(archive, { ...settings, signal: ending.signal });
-    if (insteadOf !== undefined) await checkCluster(reader, insteadOf.clusterUid);
-    return work(sourceOf(reader, namespace ?? 'default'));
-  });
   try {
-    return await whileWaiting('Reading the archive', reading);
+    return await withArchive(settings.archive, async (archive) =>
+      work(
+        await whileWaiting('Reading the archive', openArchiveReader(archive, { ...settings, signal: ending.signal })),
+      ),
+    );
   } catch (error) {
     throw error instanceof ApiError ? failureOf(error.code, error.message) : error;
   } finally {
@@ -47,18 +60,16 @@ export async function withArchiveSource<T>(
 }
 
 /** A variable outlasts a change of the kubeconfig's context, so the two may name different clusters. */
-async function checkCluster(reader: ArchiveReader, clusterUid: string | undefined): Promise<void> {
-  const archivedUid = await reader.namespaceUid('kube-system');
-  const isCompared = clusterUid !== undefined && archivedUid !== undefined;
-  if (isCompared && clusterUid !== archivedUid)
+function checkCluster(isSame: boolean | undefined): void {
+  if (isSame === false)
     throw new UsageError(
       'this API server has no history, and the configured archive belongs to another cluster; --from-archive reads it anyway',
     );
-  const doubt = isCompared ? '' : ' It may belong to another cluster: the namespace kube-system cannot be read.';
+  const doubt = isSame ? '' : ' It may belong to another cluster: the namespace kube-system cannot be read.';
   printProgress(`This API server has no history, so the configured archive is read.${doubt}`);
 }
 
-function sourceOf(reader: ArchiveReader, namespace: string): PastSource {
+export function sourceOf(reader: ArchiveReader, namespace: string): PastSource {
   const find = async (text: string): Promise<ScopedKind | undefined> => {
     for await (const resources of reader.resources()) {
       const found = findKind(resources, text);

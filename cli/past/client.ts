@@ -12,7 +12,7 @@ import { findKind, type KindNames, parseKind } from '../../kube-client/kind-name
 import { readKinds } from '../../kube-client/kinds.ts';
 import { KUBE_CLIENT_LIMITS } from '../../kube-client/limits.ts';
 import { isRecord } from '../../kube-client/objects/writers.ts';
-import { askPast, NO_HISTORY, type PastParameters } from '../../kube-client/past.ts';
+import { askPast, NO_HISTORY, type PastOperation, type PastParameters } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { type ClusterChoice, readKubeconfig } from '../flags/kubeconfig.ts';
 import { splitName } from './names.ts';
@@ -36,7 +36,7 @@ export interface PastClient extends PastSource {
   readonly api: KubeClient;
   /** That of the flag, or else of the kubeconfig's context. */
   readonly namespace: string;
-  ask(operation: Parameters<typeof askPast>[1], parameters: PastParameters): Promise<unknown>;
+  ask(operation: PastOperation, parameters: PastParameters): Promise<unknown>;
 }
 
 /** A resource, and whether its objects have a namespace. */
@@ -44,7 +44,7 @@ export type ScopedKind = KindNames & { readonly namespaced: boolean };
 
 /** The steps after which a cluster of kube-apiservers has a history. */
 const HISTORY_ADVICE =
-  'record the cluster with keelson backup follow --kubeconfig. history, diff and undelete --list then read that archive with --backup-url (docs/backup/any-cluster.md); undelete and revert need keelson apiserver on its etcd (docs/backup/etcd.md)';
+  'record the cluster with keelson backup follow --kubeconfig. history, diff, undelete and revert then read that archive with --backup-url (docs/backup/any-cluster.md)';
 
 /** Runs a command against the cluster of the kubeconfig. Errors: UsageError; ExitError with the server's message. */
 export async function withCluster<T>(options: ClusterOptions, work: (client: PastClient) => Promise<T>): Promise<T> {
@@ -169,15 +169,17 @@ export interface AllowOptions {
   readonly allowCascade?: boolean;
   readonly allowRerun?: boolean;
   readonly allowTokens?: boolean;
+  readonly allowEmptyClaims?: boolean;
 }
 
 /** Converts those flags to the parameter `allow`. */
-export const allowParameter = ({
-  allowDataLoss,
-  allowCascade,
-  allowRerun,
-  allowTokens,
-}: AllowOptions): string | undefined =>
-  [allowDataLoss && 'data-loss', allowCascade && 'cascade', allowRerun && 'rerun', allowTokens && 'tokens']
+export const allowParameter = (options: AllowOptions): string | undefined =>
+  [
+    options.allowDataLoss && 'data-loss',
+    options.allowCascade && 'cascade',
+    options.allowRerun && 'rerun',
+    options.allowTokens && 'tokens',
+    options.allowEmptyClaims && 'empty-claims',
+  ]
     .filter(Boolean)
     .join() || undefined;

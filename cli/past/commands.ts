@@ -2,9 +2,11 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
 import { PAST_LIMITS } from '../../history/limits.ts';
 import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../history/reports.ts';
-import { type AllowOptions, allowParameter, momentParameter, withCluster } from './client.ts';
+import { type AllowOptions, allowParameter, momentParameter } from './client.ts';
+import { type Dialog, demandConsent, terminalDialog } from './dialog.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
-import { archiveFlagOf, type SourceOptions, withSource } from './source.ts';
+import { type SourceOptions, withSource } from './source.ts';
+import { type TargetOptions, withTarget } from './target.ts';
 
 export interface ReadOptions extends SourceOptions {
   readonly since?: string;
@@ -12,7 +14,9 @@ export interface ReadOptions extends SourceOptions {
   readonly status?: boolean;
 }
 
-export interface UndeleteOptions extends SourceOptions, AllowOptions {
+export interface UndeleteOptions extends Omit<TargetOptions, 'confirm' | 'needsArchive'>, AllowOptions {
+  readonly all?: boolean;
+  readonly yes?: boolean;
   readonly at?: string;
   readonly dryRun?: boolean;
   readonly skipExisting?: boolean;
@@ -50,41 +54,60 @@ export function diff(options: ReadOptions): Promise<Output> {
 export async function undelete(
   words: readonly string[],
   options: UndeleteOptions,
+  dialog: Dialog = terminalDialog(process.stdout),
 ): Promise<Output & { readonly isComplete: boolean }> {
   const at = momentParameter('at', options.at);
   const selection = selectionOf(options);
-  const { list, dryRun, skipExisting, skipAdmission } = options;
+  const { list, all, dryRun, skipExisting, skipAdmission } = options;
   const allow = allowParameter(options);
   const isNamed = words.length > 0;
-  if (list && (isNamed || at !== undefined || dryRun || skipExisting || skipAdmission || allow))
+  const isAtPoint = isNamed || all === true;
+  if (all && (isNamed || Object.values(selection).some((text) => text !== undefined)))
+    throw new UsageError('--all takes no object, namespace, selector or period; to choose the time, use --at');
+  if (list && (isAtPoint || at !== undefined || dryRun || skipExisting || skipAdmission || allow))
     throw new UsageError('--list takes no object, and no flag that changes what is restored');
   if (isNamed && (selection.since ?? selection.until ?? selection.labelSelector) !== undefined)
     throw new UsageError('--selector, --since and --until take no object; to restore a certain state of one, use --at');
-  if (!list && !isNamed && (selection.since ?? selection.labelSelector) === undefined)
+  if (!list && !isAtPoint && (selection.since ?? selection.labelSelector) === undefined)
     throw new UsageError('name an object as KIND/NAME, select with --selector or --since, or list with --list');
-  if (!isNamed && at !== undefined) throw new UsageError('--at needs an object; to select by time, use --since');
+  if (!isAtPoint && at !== undefined) throw new UsageError('--at needs an object; to select by time, use --since');
   if (list) {
     const deleted = await withSource(options, ({ ask }) => ask('deleted', selection));
     return { ...deletedOutput(deleted as DeletedReport), isComplete: true };
   }
-  const flag = archiveFlagOf(options);
-  if (flag !== undefined)
-    throw new UsageError(`--${flag} needs --list: only a Keelson API server brings objects back, from its own archive`);
-  return withCluster(options, async ({ ask, resolve }) => {
-    const report = (await ask('undelete', {
-      ...(isNamed ? await resolve(words) : selection),
-      at,
-      allow,
-      dryRun: dryRun ? 'All' : undefined,
-      skipExisting: skipExisting ? 'true' : undefined,
-      skipAdmission: skipAdmission ? 'true' : undefined,
-    })) as UndeleteReport;
-    const isBad = report.objects.some(
-      ({ outcome, harms = [] }) =>
-        harms.length > 0 || outcome === 'failed' || (outcome === 'conflict' && !skipExisting),
-    );
-    return { ...undeleteOutput(report, { isNamed }), isComplete: !isBad && report.objects.length > 0 };
-  });
+  let heading = '';
+  const confirm = async (plan: UndeleteReport): Promise<void> => {
+    dialog.show(`${undeleteOutput(plan, { isNamed: isAtPoint, isQuestion: true }).text}\n${heading}`);
+    await demandConsent(dialog, 'Write them?');
+  };
+  return withTarget(
+    {
+      ...options,
+      needsArchive: all ? '--all' : options.otherCluster && '--other-cluster',
+      confirm: options.yes ? undefined : confirm,
+    },
+    async ({ ask, resolve, title }) => {
+      heading = title ?? '';
+      const report = (await ask('undelete', {
+        ...(isNamed ? await resolve(words) : all ? { all: 'true' } : selection),
+        at,
+        allow,
+        dryRun: dryRun ? 'All' : undefined,
+        skipExisting: skipExisting ? 'true' : undefined,
+        skipAdmission: skipAdmission ? 'true' : undefined,
+      })) as UndeleteReport;
+      const isBad = report.objects.some(
+        ({ outcome, harms = [] }) =>
+          harms.length > 0 || outcome === 'failed' || (outcome === 'conflict' && !skipExisting),
+      );
+      const { data, text } = undeleteOutput(report, { isNamed: isAtPoint });
+      return {
+        data,
+        text: title === undefined ? text : `${title}\n${text}`,
+        isComplete: !isBad && report.objects.length > 0,
+      };
+    },
+  );
 }
 
 function selectionOf(

@@ -100,7 +100,10 @@ export function deletedOutput(report: DeletedReport): Output {
   return { data: report, text };
 }
 
-export function undeleteOutput(report: UndeleteReport, { isNamed }: { readonly isNamed: boolean }): Output {
+export function undeleteOutput(
+  report: UndeleteReport,
+  { isNamed, isQuestion = false }: { readonly isNamed: boolean; readonly isQuestion?: boolean },
+): Output {
   const { point, dryRun, blocked, objects, notes } = report;
   if (objects.length === 0) {
     const lines = ['No deleted objects match. --since sets how far back to search.', ...notes.map(noteText)];
@@ -121,7 +124,7 @@ export function undeleteOutput(report: UndeleteReport, { isNamed }: { readonly i
   const done = `${countText(count('restored'))} ${state}${others.length === 0 ? '' : ` (${others.join(', ')})`}`;
   const summary = blocked
     ? 'Nothing was written, because of the conflicts. --skip-existing restores the objects marked "to restore".'
-    : `${dryRun ? 'Dry run: would restore' : 'Restored'} ${done}.`;
+    : `${isQuestion ? 'This restores' : dryRun ? 'Dry run: would restore' : 'Restored'} ${done}.`;
   return { data: report, text: `${table(['RESULT', 'NAMESPACE', 'OBJECT', 'NOTES'], rows, notes)}\n${summary}` };
 }
 

@@ -14,20 +14,15 @@ import {
 } from '../../history/by-request/revert.ts';
 import { consequenceLines } from '../../history/harms.ts';
 import { isWrite, type RevertPlan, type RevertStep } from '../../history/reports.ts';
-import { terminalUser } from '../../io/node/terminal.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
-import {
-  type AllowOptions,
-  allowParameter,
-  type ClusterOptions,
-  momentParameter,
-  type PastClient,
-  withCluster,
-} from './client.ts';
+import { type AllowOptions, allowParameter, momentParameter, type PastClient } from './client.ts';
+import { type Dialog, demandConsent } from './dialog.ts';
 import { changeLines, countText, noteText, type Output, pointText, titleOf } from './output.ts';
+import type { SourceOptions } from './source.ts';
+import { withTarget } from './target.ts';
 
-export interface RevertOptions extends ClusterOptions, AllowOptions {
+export interface RevertOptions extends SourceOptions, AllowOptions {
   readonly to: string;
   readonly until?: string;
   readonly selector?: string;
@@ -38,13 +33,6 @@ export interface RevertOptions extends ClusterOptions, AllowOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly showSecrets?: boolean;
-}
-
-/** The user of the command. */
-export interface Dialog {
-  show(text: string): void;
-  /** Errors: UsageError if there is no terminal. */
-  confirm(question: string): Promise<boolean>;
 }
 
 /** A step without its objects, which may hold Secrets. */
@@ -62,8 +50,10 @@ export function revert(
   checkSelection(words, options);
   const to = momentParameter('to', options.to);
   const until = momentParameter('until', options.until);
-  return withCluster(options, async (client) => {
-    const { api } = client;
+  return withTarget(options, async (client) => {
+    const { title } = client;
+    // The revisions of an archive lag behind its cluster.
+    const momentOf = ({ now }: RevertPlan): string => (title !== undefined && now.time) || String(now.revision);
     const scope = await scopeOf(client, words, options);
     const { manager, timeline } = options;
     const asked = {
@@ -74,7 +64,7 @@ export function revert(
       allow: allowParameter(options),
       deleteCreated: options.deleteCreated ? 'true' : undefined,
     };
-    const plan = await planRevert(api, { ...asked, to });
+    const plan = await planRevert(client, { ...asked, to });
     const parameters = { ...asked, to: String(plan.to.revision) };
     if (plan.allowed === undefined) throw new ExitError(EXIT.failure, describeUnsupported('this API server'));
     const perform = async (
@@ -83,7 +73,7 @@ export function revert(
     ): Promise<readonly Row[]> => {
       const latest = new Map(steps.map((step) => [idOf(step), step]));
       const resultOf = async (step: RevertStep): Promise<StepResult> =>
-        isCovered(step, latest.get(idOf(step))) ? performStep(api, step, { parameters, dryRun }) : CHANGED;
+        isCovered(step, latest.get(idOf(step))) ? performStep(client, step, { parameters, dryRun }) : CHANGED;
       const rows: Row[] = [];
       for (const step of plan.steps) rows.push(rowOf(step, isWrite(step) ? await resultOf(step) : {}, options));
       return rows;
@@ -100,7 +90,7 @@ export function revert(
     const preview = await perform(plan, { dryRun: true });
     const count = preview.filter(isWrite).length;
     const goal = `to ${pointText(plan.to)}`;
-    const diff = diffLines(preview, plan);
+    const diff = [...diffLines(preview, plan), ...(title === undefined ? [] : [title])];
     if (count === 0) {
       const remaining = remainingOf(plan, options);
       const summary = preview.some(isBad)
@@ -119,16 +109,19 @@ export function revert(
     if (options.dryRun)
       return report(preview, [...diff, `Dry run: would revert ${share(preview)}.`, `To do so: ${repeat}`]);
     dialog.show(diff.map(printable).join('\n'));
-    if (!options.yes && !(await dialog.confirm(`Revert ${countText(count)} ${goal}?`)))
-      throw new ExitError(EXIT.failure, 'cancelled; nothing was written');
+    if (!options.yes) await demandConsent(dialog, `Revert ${countText(count)} ${goal}?`);
     // A write's precondition covers its own object, but not those that it takes along.
-    const confirmed = await planRevert(api, parameters);
-    const start = String(confirmed.now.revision);
-    dialog.show(printable(`Starting at revision ${start}. If interrupted, repeat with: ${repeat}`));
+    const confirmed = await planRevert(client, parameters);
+    const start = momentOf(confirmed);
+    dialog.show(
+      printable(
+        `Starting at ${title === undefined ? 'revision ' : ''}${start}. If interrupted, repeat with: ${repeat}`,
+      ),
+    );
     const rows = await perform(confirmed, { dryRun: false });
-    const end = String((await planRevert(api, scope)).now.revision);
-    const remaining = withRejections(remainingOf(await compareAgain(api, parameters), options), rows);
-    const undo = commandText(words, undoOptions(words, options, { to: start, until: end }, rows));
+    const end = title === undefined ? { until: momentOf(await planRevert(client, scope)) } : {};
+    const remaining = withRejections(remainingOf(await compareAgain(client, parameters), options), rows);
+    const undo = commandText(words, undoOptions(words, options, { to: start, ...end }, rows));
     const lines = [
       ...rows.filter((row) => isWrite(row) && isBad(row)).flatMap((row) => rowLines({ ...row, changes: [] })),
       `Reverted ${share(rows)}.`,
@@ -208,8 +201,8 @@ function rowLines(row: Row): readonly string[] {
 /** A revert returns fields to their managers, so its own writes are selected by their period alone. */
 function undoOptions(
   words: readonly string[],
-  { manager: _, timeline: __, ...options }: RevertOptions,
-  period: { readonly to: string; readonly until: string },
+  { manager: _, timeline: __, until: ___, ...options }: RevertOptions,
+  period: { readonly to: string; readonly until?: string },
   rows: readonly Row[],
 ): RevertOptions {
   const allNamespaces = (words[0] ?? options.namespace ?? options.selector ?? options.release) === undefined;
@@ -220,6 +213,7 @@ function undoOptions(
     allowCascade: false,
     allowRerun: false,
     allowTokens: false,
+    allowEmptyClaims: false,
     allNamespaces,
     deleteCreated: rows.some(({ action }) => action === 'undelete'),
   };
@@ -227,7 +221,7 @@ function undoOptions(
 
 const REPEATED = [
   ...(['namespace', 'allNamespaces', 'selector', 'release', 'manager', 'to', 'until', 'deleteCreated'] as const),
-  ...(['allowDataLoss', 'allowCascade', 'allowRerun', 'allowTokens'] as const),
+  ...(['allowDataLoss', 'allowCascade', 'allowRerun', 'allowTokens', 'allowEmptyClaims'] as const),
   ...(['timeline', 'kubeconfig', 'context', 'dataDir'] as const),
 ];
 
@@ -237,15 +231,6 @@ function commandText(words: readonly string[], options: RevertOptions): string {
     const value = options[name];
     return typeof value === 'string' ? [flag, value] : value ? [flag] : [];
   });
-  return shell`keelson revert ${words} ${flags}`;
+  const archive = [...(options.archive ?? [])].map(([name, value]) => `--${name}=${value}`);
+  return shell`keelson revert ${words} ${flags} ${archive}`;
 }
-
-/** Returns the dialog of a terminal. `output` gets the diff, which must not precede a report in JSON. */
-export const terminalDialog = (output: NodeJS.WriteStream): Dialog => ({
-  show: (text) => void output.write(`${text}\n`),
-  async confirm(question) {
-    const ask = terminalUser();
-    if (ask === undefined) throw new UsageError('there is no terminal to confirm on: add --yes, or --dry-run');
-    return ask(question);
-  },
-});

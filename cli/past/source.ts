@@ -2,8 +2,6 @@ import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import type { Given } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { KubeClient } from '../../kube-client/client.ts';
-import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { NO_HISTORY } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { namesCluster } from '../flags/kubeconfig.ts';
@@ -38,9 +36,8 @@ export async function withSource<T>(options: SourceOptions, work: (source: PastS
       const given = error instanceof StatusError && error.status === NO_HISTORY ? configuredArchive() : undefined;
       if (given === undefined) throw error;
       const { timeline } = options;
-      const insteadOf = { clusterUid: await clusterUidOf(client.api) };
       const { withArchiveSource } = await import('./archive.ts');
-      return withArchiveSource(given, { timeline, namespace: client.namespace, insteadOf }, work);
+      return withArchiveSource(given, { timeline, namespace: client.namespace, insteadOf: client.api }, work);
     }),
   );
 }
@@ -51,17 +48,8 @@ export function archiveFlagOf({ archive = new Map() }: SourceOptions): string | 
   return flags.names().find((name) => flags.get(name) !== false);
 }
 
-function configuredArchive(): Given | undefined {
+/** Returns the archive that the variables or the configuration file name. Errors: UsageError. */
+export function configuredArchive(): Given | undefined {
   const given = withConfiguredArchive(new Map(), PAST_ARCHIVE_FLAGS);
   return given.size === 0 ? undefined : given;
-}
-
-/** Returns the UID of kube-system, or undefined if the user may not read it. */
-async function clusterUidOf(api: KubeClient): Promise<string | undefined> {
-  try {
-    return ((await api.get('/api/v1/namespaces/kube-system')) as StoredObject).metadata.uid;
-  } catch (error) {
-    if (error instanceof StatusError && error.status === 403) return undefined;
-    throw error;
-  }
 }

@@ -1,6 +1,7 @@
 import { notesOf, objectsOf, planRevert, revertQuery } from '../../history/by-request/revert.ts';
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
 import type { ObjectMetadata, StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { servedPast } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { currentObject, versionAt } from './history.ts';
 import type { ObjectPath } from './object-path.ts';
@@ -23,9 +24,11 @@ export async function planUpdate(api: KubeClient, path: ObjectPath, version: unk
   const [old, current] = await Promise.all([versionAt(api, path, version), currentObject(api, path)]);
   const [, root, group = '', ...rest] = path.collection.split('/');
   const named = { group: root === 'api' ? '' : group, resource: rest.at(-1), namespace: path.namespace };
-  const plan = await planRevert(api, { ...named, name: path.name, to: String(version) }).catch((error: unknown) => {
-    if (!(error instanceof StatusError && [403, 404, 501].includes(error.status))) throw error;
-  });
+  const plan = await planRevert(servedPast(api), { ...named, name: path.name, to: String(version) }).catch(
+    (error: unknown) => {
+      if (!(error instanceof StatusError && [403, 404, 501].includes(error.status))) throw error;
+    },
+  );
   if (plan === undefined) {
     const wanted = restored(old, current, current.metadata.resourceVersion ?? '');
     return {

@@ -1,27 +1,28 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/counted.ts';
-import { type ApiAnswer, type KubeClient, successOf } from '../../kube-client/client.ts';
+import { type ApiAnswer, successOf } from '../../kube-client/client.ts';
 import { KUBE_CLIENT_LIMITS } from '../../kube-client/limits.ts';
 import { changesBetween } from '../../kube-client/objects/changes.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
-import { askPast } from '../../kube-client/past.ts';
+import type { PastCluster } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { consequenceLines } from '../harms.ts';
 import type { Consequences, ObjectName, RevertPlan, RevertStep, UndeleteReport } from '../reports.ts';
 import { resourceText } from '../reports.ts';
+import { collectionPath } from './requests.ts';
 
 type Parameters = Readonly<Record<string, string | undefined>>;
 
 /** Returns the writes that reverse some changes. Errors: StatusError. */
-export const planRevert = async (api: KubeClient, parameters: Parameters): Promise<RevertPlan> =>
-  (await askPast(api, 'revert', parameters)) as RevertPlan;
+export const planRevert = async (cluster: PastCluster, parameters: Parameters): Promise<RevertPlan> =>
+  (await cluster.ask('revert', parameters)) as RevertPlan;
 
 /** Returns the steps that are left after a revert, once controllers have had a moment to react. Errors: StatusError. */
-export async function compareAgain(api: KubeClient, parameters: Parameters): Promise<Pick<RevertPlan, 'steps'>> {
+export async function compareAgain(cluster: PastCluster, parameters: Parameters): Promise<Pick<RevertPlan, 'steps'>> {
   await pause(KUBE_CLIENT_LIMITS.revertSettleMs);
   try {
-    return await planRevert(api, parameters);
+    return await planRevert(cluster, parameters);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     // The named object or namespace did not exist then, and the revert has deleted it.
@@ -43,8 +44,8 @@ export const notesOf = (one: Consequences & { readonly notes: readonly string[] 
 ];
 
 /** Runs an undelete, and words each object's consequences among its notes. Errors: StatusError. */
-export async function undeleteWithNotes(api: KubeClient, parameters: Parameters): Promise<UndeleteReport> {
-  const report = (await askPast(api, 'undelete', parameters)) as UndeleteReport;
+export async function undeleteWithNotes(cluster: PastCluster, parameters: Parameters): Promise<UndeleteReport> {
+  const report = (await cluster.ask('undelete', parameters)) as UndeleteReport;
   return { ...report, objects: report.objects.map((one) => ({ ...one, notes: notesOf(one) })) };
 }
 
@@ -64,9 +65,9 @@ export interface StepOptions {
 }
 
 /** Performs one step as the client's user, with ordinary requests. Errors: StatusError if no server responds. */
-export async function performStep(api: KubeClient, step: RevertStep, options: StepOptions): Promise<StepResult> {
+export async function performStep(cluster: PastCluster, step: RevertStep, options: StepOptions): Promise<StepResult> {
   try {
-    return await (step.action === 'undelete' ? undelete(api, step, options) : write(api, step, options));
+    return await (step.action === 'undelete' ? undelete(cluster, step, options) : write(cluster, step, options));
   } catch (error) {
     if (!(error instanceof StatusError) || error.status === 502 || error.status === 401) throw error;
     return { result: 'failed', notes: [error.message] };
@@ -75,6 +76,9 @@ export async function performStep(api: KubeClient, step: RevertStep, options: St
 
 /** The result of a step that is left out because the user has not seen what it would do now. */
 export const CHANGED: StepResult = { result: 'changed', notes: ['it has changed since the diff'] };
+
+const IMMUTABLE: StepResult = { result: 'failed', notes: ['it is immutable: delete it, and revert again'] };
+const MANAGER = 'keelson-revert';
 
 /** Identifies an object among those of a plan. */
 export const idOf = ({ group, resource, namespace, name }: ObjectName): string =>
@@ -90,10 +94,14 @@ export function isCovered(shown: RevertStep, next: RevertStep | undefined): bool
 
 const nameOf = ({ group, resource, namespace, name }: RevertStep): Parameters => ({ group, resource, namespace, name });
 
-async function undelete(api: KubeClient, step: RevertStep, { parameters, dryRun }: StepOptions): Promise<StepResult> {
+async function undelete(
+  cluster: PastCluster,
+  step: RevertStep,
+  { parameters, dryRun }: StepOptions,
+): Promise<StepResult> {
   const { to: at, timeline, allow } = parameters;
   const request = { ...nameOf(step), at, timeline, allow, dryRun: dryRun ? 'All' : undefined };
-  const { objects, blocked } = (await askPast(api, 'undelete', request)) as UndeleteReport;
+  const { objects, blocked } = (await cluster.ask('undelete', request)) as UndeleteReport;
   const others = objects.slice(1).filter(({ outcome }) => outcome === 'restored').length;
   const notes = [
     ...(others === 0 || blocked ? [] : [`with ${counted(others, 'other object')}`]),
@@ -110,16 +118,22 @@ async function undelete(api: KubeClient, step: RevertStep, { parameters, dryRun 
 }
 
 /** Every write is conditional on the planned version. Controllers keep writing, so their changes are planned again. */
-async function write(api: KubeClient, shown: RevertStep, { parameters, dryRun }: StepOptions): Promise<StepResult> {
+async function write(
+  cluster: PastCluster,
+  shown: RevertStep,
+  { parameters, dryRun }: StepOptions,
+): Promise<StepResult> {
   const alone = { ...parameters, labelSelector: undefined, release: undefined, ...nameOf(shown) };
   const planAgain = async (scope: Parameters): Promise<RevertStep | undefined> =>
-    (await planRevert(api, scope)).steps.find((next) => isSameStep(shown, next));
+    (await planRevert(cluster, scope)).steps.find((next) => isSameStep(shown, next));
   let step: RevertStep | undefined = shown;
   for (let attempt = 1; step !== undefined && attempt <= KUBE_CLIENT_LIMITS.revertAttempts; attempt++) {
-    const answer = await send(api, step, dryRun);
+    const answer = await send(cluster, step, dryRun);
     if (answer.status === 404 && step.action === 'delete') return { result: 'done', notes: [] };
     if (answer.status !== 409 && answer.status !== 404) {
-      successOf(answer);
+      if (answer.status === 422 && step.current?.['immutable'] === true) return IMMUTABLE;
+      const written = successOf(answer) as StoredObject;
+      if (step.wanted !== undefined && !dryRun) await returnFields(cluster, step, written);
       return { result: 'done', notes: [] };
     }
     const version: string | undefined = step.current?.metadata?.resourceVersion;
@@ -130,18 +144,34 @@ async function write(api: KubeClient, shown: RevertStep, { parameters, dryRun }:
   return CHANGED;
 }
 
-function send(api: KubeClient, step: RevertStep, dryRun: boolean): Promise<ApiAnswer> {
-  const { group, resource, namespace, name, current, wanted } = step;
-  const home = namespace === '' ? '' : `/namespaces/${namespace}`;
-  const path = `/${group === '' ? 'api' : 'apis'}/${current?.apiVersion}${home}/${resource}/${encodeURIComponent(name)}`;
+/** kube-apiserver gives the changed fields to the writer, with whom their managers' next apply would conflict. */
+async function returnFields({ api }: PastCluster, step: RevertStep, { metadata }: StoredObject): Promise<void> {
+  if (
+    !metadata.managedFields?.some(
+      ({ manager, fieldsV1 = {} }) => manager === MANAGER && Object.keys(fieldsV1 ?? {}).length > 0,
+    )
+  )
+    return;
+  const { managedFields = [] } = objectsOf(step)[1].metadata;
+  const body = { metadata: { uid: metadata.uid, managedFields: managedFields.length > 0 ? managedFields : [{}] } };
+  const contentType = 'application/merge-patch+json';
+  successOf(await api.send({ method: 'PATCH', path: pathOf(step), contentType, body, repeatable: true }));
+}
+
+const pathOf = ({ resource, namespace, name, current }: RevertStep): string =>
+  `${collectionPath(current?.apiVersion ?? '', resource, namespace)}/${encodeURIComponent(name)}`;
+
+function send(cluster: PastCluster, step: RevertStep, dryRun: boolean): Promise<ApiAnswer> {
+  const { current, wanted } = step;
+  const path = pathOf(step);
   if (wanted !== undefined) {
-    const query = `${revertQuery('keelson-revert')}${dryRun ? '&dryRun=All' : ''}`;
-    return api.send({ method: 'PUT', path: `${path}?${query}`, body: wanted });
+    const query = `${revertQuery(MANAGER)}${dryRun ? '&dryRun=All' : ''}`;
+    return cluster.api.send({ method: 'PUT', path: `${path}?${query}`, body: wanted });
   }
   const { uid, resourceVersion } = current?.metadata ?? {};
   const options = { preconditions: { uid, resourceVersion }, propagationPolicy: 'Background' };
   const body = { apiVersion: 'v1', kind: 'DeleteOptions', ...options, ...(dryRun && { dryRun: ['All'] }) };
-  return api.send({ method: 'DELETE', path, body });
+  return cluster.api.send({ method: 'DELETE', path, body });
 }
 
 /** Reports whether a newer plan does what the user has seen: it keeps all that has changed in between. */

@@ -12,6 +12,7 @@ import type { Reservation } from '../../apiserver/registry/definition.ts';
 import { copyObject } from '../../apiserver/registry/object-meta.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { isKind } from '../objects.ts';
+import { addressChanges } from '../undelete/addresses.ts';
 import type { Item } from '../undelete/item.ts';
 import { PodAddresses } from './pod-addresses.ts';
 
@@ -56,7 +57,7 @@ export class Allocations {
       reservation = await item.definition.strategy.reserve?.(service, undefined, { dryRun });
     }
     for (const port of allPortsOf(service)) held.add(port);
-    item.notes.push(...changesOf(before, service));
+    item.notes.push(...addressChanges(before, service));
     return reservation;
   }
 
@@ -79,15 +80,4 @@ export class Allocations {
     const taken = await unless(this.#pools.registry.get(ipAddresses, '', formatIp(ip.family, ip.value)), isNotFound);
     return inRange !== undefined && (taken === undefined || belongsTo(taken as IPAddress, owner));
   }
-}
-
-function changesOf({ spec: old }: Service, { spec }: Service): readonly string[] {
-  const pairs = [
-    ['cluster IP', old.clusterIPs?.join(', '), spec.clusterIPs?.join(', ')],
-    ['health check port', old.healthCheckNodePort, spec.healthCheckNodePort],
-    ...(old.ports ?? []).map(({ nodePort }, i) => ['node port', nodePort, spec.ports?.[i]?.nodePort] as const),
-  ] as const;
-  return pairs
-    .filter(([, was, is]) => was !== undefined && was !== is)
-    .map(([what, was, is]) => `${what} ${was} is not available${is === undefined ? '' : `, so it has ${is}`}`);
 }

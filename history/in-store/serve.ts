@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { PastServices, ServePast } from '../../apiserver/endpoints/past.ts';
-import { ApiError, badRequest, timeout } from '../../apiserver/errors.ts';
+import { ApiError, timeout } from '../../apiserver/errors.ts';
 import type { Exchange } from '../../apiserver/filters/exchange.ts';
 import type { PastOperation } from '../../apiserver/filters/past-route.ts';
 import { bytesReply } from '../../apiserver/handlers/reply.ts';
@@ -15,14 +15,15 @@ import { sleep } from '../../io/timers.ts';
 import { Access } from '../access.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { PastObjects } from '../objects.ts';
-import { allowedOf, isSet, momentOf, selectionOf, timelineOf } from '../parameters.ts';
+import { isSet, timelineOf } from '../parameters.ts';
 import { Past } from '../past.ts';
 import type { PastQuery } from '../query.ts';
 import { type Noted, readPast, withNotes } from '../read.ts';
-import { planRevert } from '../revert/plan.ts';
+import { planRevert, revertRequestOf } from '../revert/plan.ts';
 import type { PastArchive } from '../span.ts';
-import { undelete, undeleteSelection } from '../undelete/undelete.ts';
+import { undelete } from '../undelete/undelete.ts';
 import { openLiveSpan } from './live-span.ts';
+import { storeWriter } from './store-writer.ts';
 
 type Services = PastServices & { readonly archive: PastArchive | undefined };
 
@@ -103,41 +104,27 @@ async function withQuery<T>(
   }
 }
 
-function run(operation: PastOperation, call: Call & { readonly query: PastQuery }): Promise<Noted> {
+const EVERYTHING = { definition: { group: '*', version: '*', plural: '*' }, namespace: '', name: '' };
+
+async function run(operation: PastOperation, call: Call & { readonly query: PastQuery }): Promise<Noted> {
   const { query, exchange, services, signal } = call;
   const { info, user, auditId, warnings, audit, request, query: parameters } = exchange;
+  const named = info.isResourceRequest ? info : undefined;
   switch (operation) {
     case 'history':
     case 'diff':
     case 'deleted':
       return readPast(query, { operation, named: info, parameters });
     case 'revert':
-      return planRevert(query, {
-        ...selectionOf(parameters),
-        named: info.isResourceRequest ? info : undefined,
-        release: parameters.get('release') ?? undefined,
-        manager: parameters.get('manager') ?? undefined,
-        to: momentOf(parameters, 'to'),
-        allowed: allowedOf(parameters),
-        deleteCreated: isSet(parameters, 'deleteCreated', 'true'),
-      });
+      return planRevert(query, revertRequestOf(parameters, named));
     case 'undelete': {
       const userAgent = request.headers['user-agent'] ?? '';
       const warn = (text: string): void => warnings.add(text);
-      const options = {
-        ...services,
-        signal,
-        context: { info, user, query: parameters, userAgent, auditId, signal, audit, warn },
-        at: momentOf(parameters, 'at'),
-        dryRun: isSet(parameters, 'dryRun', 'All'),
-        allowed: allowedOf(parameters),
-        skipExisting: isSet(parameters, 'skipExisting', 'true'),
-        skipAdmission: isSet(parameters, 'skipAdmission', 'true'),
-      };
-      if (!info.isResourceRequest) return undeleteSelection(query, selectionOf(parameters), options);
-      if (parameters.has('labelSelector') || parameters.has('until'))
-        throw badRequest('the parameters labelSelector and until cannot be combined with a name');
-      return undelete(query, info, options);
+      const context = { info, user, query: parameters, userAgent, auditId, signal, audit, warn };
+      const skipAdmission = isSet(parameters, 'skipAdmission', 'true');
+      if (skipAdmission) await query.access.demand('*', EVERYTHING);
+      const writer = storeWriter({ ...services, objects: query.objects, context, signal, skipAdmission });
+      return undelete(query, { named, parameters }, { ...services, writer });
     }
   }
 }

@@ -72,7 +72,7 @@ export const isOfCluster = ({ cluster }: Timeline, uid: string): boolean =>
 
 /** A store that is restored from a recording would lack its allocations and keys. */
 export const NOT_A_STORE =
-  'this archive was recorded through the Kubernetes API, so it has no store to restore: read it with keelson history and keelson diff, or start a copy with keelson fork';
+  'this archive was recorded through the Kubernetes API, so it has no store to restore: restore its objects into a new cluster with keelson undelete --all --other-cluster, or start a copy with keelson fork';
 
 /** Returns the state of a recording, or undefined for any other store. */
 export async function readRecording(

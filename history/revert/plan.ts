@@ -1,4 +1,4 @@
-import { badRequest, notFound, tooLarge } from '../../apiserver/errors.ts';
+import { ApiError, badRequest, notFound, tooLarge } from '../../apiserver/errors.ts';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import type { LabelSelector } from '../../apiserver/selectors/label-selector.ts';
@@ -7,10 +7,11 @@ import { type Pair, pairsOf } from '../diff.ts';
 import { NOT_PREDICTED } from '../harms.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { expires, isKind, type Located, type Named, objectName } from '../objects.ts';
+import { allowedOf, isSet, momentOf, selectionOf } from '../parameters.ts';
 import { type Moment, pointReport } from '../past.ts';
 import { authorizedPlace, type PastQuery } from '../query.ts';
 import { type Harm, isWrite, type RevertPlan, resourceText } from '../reports.ts';
-import { valueAt } from '../span.ts';
+import { type Point, valueAt } from '../span.ts';
 import { Survey } from '../survey.ts';
 import { releaseOf } from '../undelete/helm.ts';
 import { arrange, type Entry, entryOf } from './arrange.ts';
@@ -33,7 +34,20 @@ export interface RevertRequest {
   readonly until: Moment | undefined;
   readonly deleteCreated: boolean;
   readonly allowed: readonly Harm[];
+  /** Returns why the state of an object at the start is not known, although the history seems to have it. */
+  readonly whyUnrecorded?: (states: States, then: Point) => string | undefined;
 }
+
+/** Errors: ApiError 400. */
+export const revertRequestOf = (parameters: URLSearchParams, named: Named | undefined): RevertRequest => ({
+  ...selectionOf(parameters),
+  named,
+  release: parameters.get('release') ?? undefined,
+  manager: parameters.get('manager') ?? undefined,
+  to: momentOf(parameters, 'to'),
+  allowed: allowedOf(parameters),
+  deleteCreated: isSet(parameters, 'deleteCreated', 'true'),
+});
 
 /**
  * Returns the writes that reverse the changes since a moment, in their order. It writes nothing, and reveals only what
@@ -59,6 +73,13 @@ export async function planRevert(query: PastQuery, request: RevertRequest): Prom
       continue;
     }
     if (![states.before, states.after].some((one) => one && isSelected(request, pair.place, one))) continue;
+    const unrecorded = request.whyUnrecorded?.(states, then);
+    if (unrecorded !== undefined) {
+      const note = `some ${resourceText(objectName(pair.place))} are left out: ${unrecorded}`;
+      if (named !== undefined) throw new ApiError(409, 'Conflict', note);
+      notes.add(note);
+      continue;
+    }
     const step = guardPublishedCas(pair.place, await stepFor(query, period, states), { isNamed: named !== undefined });
     if (step.action === 'none' && named === undefined) continue;
     if (step.action === 'delete' && request.deleteCreated && isAutoscaler(pair.place))
@@ -155,7 +176,10 @@ async function statesOf({ past, objects }: PastQuery, { end }: Period, pair: Pai
     const decoded = value && (await objects.decode(place.definition, value));
     if (typeof decoded === 'string') return decoded;
     if (decoded?.unknown.length) return 'this server does not know all their fields';
-    const metadata = { ...decoded?.object.metadata, resourceVersion: String(value?.revision) };
+    const metadata = {
+      ...decoded?.object.metadata,
+      resourceVersion: decoded?.resourceVersion ?? String(value?.revision),
+    };
     found.push(decoded && { ...decoded.object, metadata });
   }
   const [before, after, current] = found;

@@ -1,3 +1,4 @@
+import type { Namespace } from '../../apiserver/api/core/namespace.ts';
 import type { PersistentVolumeClaim } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { shell } from '../../base/shell-word.ts';
@@ -13,8 +14,12 @@ const retain = (volume: string): string =>
 export async function terminatingAdvice({ access }: PastQuery, place: Located, current: KubeObject): Promise<string> {
   const danger = 'with the reclaim policy Delete, waiting destroys';
   const again = 'undelete again when it is gone';
-  if (isKind(place, 'Namespace'))
-    return `${danger} the volumes of its claims. First run ${retain('VOLUME')} for each, and ${again}`;
+  if (isKind(place, 'Namespace')) {
+    const { conditions = [] } = (current as Partial<Namespace>).status ?? {};
+    const holding = conditions.find(({ type, status }) => type === 'NamespaceFinalizersRemaining' && status === 'True');
+    const blocker = holding?.message === undefined ? '' : `. ${holding.message}`;
+    return `${danger} the volumes of its claims. First run ${retain('VOLUME')} for each, and ${again}${blocker}`;
+  }
   if (isKind(place, 'PersistentVolume'))
     return `it stays while its claim exists, and with the reclaim policy Delete its data goes with that. First run ${retain(place.name)}`;
   const volume = isKind(place, 'PersistentVolumeClaim') && (current as Partial<PersistentVolumeClaim>).spec?.volumeName;

@@ -4,11 +4,11 @@ import { tooLarge } from '../../apiserver/errors.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
-import { PAST_LIMITS } from '../limits.ts';
 import { isKind, type Located } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
 import { type PastValue, type Point, valueAt } from '../span.ts';
-import { accountOf, type Item, isTerminating } from './item.ts';
+import { accountOf, type Item, isTerminating, isUnfinished } from './item.ts';
+import type { UndeleteWriter } from './writer.ts';
 
 /** A named or selected object, and the point whose state is restored. */
 export interface Root {
@@ -35,16 +35,18 @@ export class Collection {
   readonly items = new Map<string, Item>();
   readonly #query: PastQuery;
   readonly #rootKeys: ReadonlySet<string>;
+  readonly #limits: UndeleteWriter['limits'];
   #sizeBytes = 0;
 
-  /** `rootKeys` are those of all roots, each of which is restored as of its own point. */
-  constructor(query: PastQuery, rootKeys: readonly string[]) {
+  /** `places` are those of all roots, each of which is restored as of its own point. */
+  constructor(query: PastQuery, places: readonly Located[], limits: UndeleteWriter['limits']) {
     this.#query = query;
-    this.#rootKeys = new Set(rootKeys);
+    this.#rootKeys = new Set(places.map(({ key }) => key));
+    this.#limits = limits;
   }
 
   /** Adds roots of one span, oldest first, and authorizes every object. Errors: ApiError 403, 413. */
-  async add(roots: readonly Root[]): Promise<void> {
+  async add(roots: readonly Root[], { withDefinitions = false } = {}): Promise<void> {
     const { objects } = this.#query;
     const first = roots[0]?.point;
     const last = roots.at(-1)?.point;
@@ -58,6 +60,7 @@ export class Collection {
       await this.#addContent(source);
       await this.#addDependents(source, links);
       await this.#addCompanions(source);
+      if (withDefinitions) await this.#addDefinitions(source);
       for (const item of source.added) await this.#authorize(item, root.point);
     }
   }
@@ -131,6 +134,16 @@ export class Collection {
     }
   }
 
+  async #addDefinitions(source: Source): Promise<void> {
+    const { objects, past } = this.#query;
+    const containers = new Map(source.added.flatMap((item) => objects.containersOf(item)).map((one) => [one.key, one]));
+    for (const place of containers.values()) {
+      if (isKind(place, 'Namespace')) continue;
+      const current = await objects.at(past.now, place);
+      if (current === undefined || isUnfinished(current)) await this.#addAt(source, place);
+    }
+  }
+
   /** A caller who may not undelete Secrets gets the account without them. */
   async #addTokens(source: Source, account: Item, secrets: ResourceDefinition): Promise<void> {
     const { objects, access } = this.#query;
@@ -173,8 +186,9 @@ export class Collection {
     this.items.set(place.key, item);
     added.push(item);
     this.#sizeBytes += value.value.length;
-    if (this.items.size > PAST_LIMITS.undeleteObjects || this.#sizeBytes > PAST_LIMITS.undeleteBytes)
-      throw tooLarge(`one undelete restores at most ${PAST_LIMITS.undeleteObjects} objects and 256 MiB`);
+    const { objects: most, bytes } = this.#limits;
+    if (this.items.size > most || this.#sizeBytes > bytes)
+      throw tooLarge(`one undelete restores at most ${most} objects and ${bytes / 2 ** 20} MiB`);
   }
 
   async #authorize(item: Item, point: Point): Promise<void> {

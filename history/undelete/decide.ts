@@ -16,17 +16,18 @@ import { type OwnerState, Present } from './present.ts';
 import { skipDeletedAgain } from './repeat.ts';
 import { protectDisks } from './volumes.ts';
 import { isEarly } from './waves.ts';
+import type { UndeleteWriter } from './writer.ts';
 
 export interface DecideOptions {
   readonly catalog: Catalog;
-  readonly features: Features;
+  /** Those of the cluster, if they are known. */
+  readonly features?: Features;
   /** The object that the client has named; undefined for a selection. */
   readonly named: Item | undefined;
   /** Whether the client named the point. */
   readonly isExplicit: boolean;
   readonly allowed: readonly Harm[];
-  /** Runs admission as a dry run. Errors: ApiError. */
-  readonly tryAdmission: (item: Item) => Promise<unknown>;
+  readonly writer: UndeleteWriter;
 }
 
 /** The items by key. */
@@ -46,6 +47,7 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
   }
   if (!options.allowed.includes('data-loss')) await protectDisks(query, all);
   for (const item of all) if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
+  await options.writer.review?.(all);
   if (named === undefined) await checkAdmission({ query, present, items }, options);
   const skipOrphans = (): Promise<void> => checkOwners(items, present);
   await skipOrphans();
@@ -99,13 +101,13 @@ async function checkContainers(
  * An owner is written after its dependents, which its rejection would leave behind. Admission cannot judge an object
  * whose Namespace or CRD is yet to be written.
  */
-async function checkAdmission({ query, items }: Context, { tryAdmission }: DecideOptions): Promise<void> {
+async function checkAdmission({ query, items }: Context, { writer }: DecideOptions): Promise<void> {
   const owners = new Set([...items.values()].flatMap((item) => item.owners.map(({ uid }) => uid)));
   for (const item of items.values()) {
     if (item.todo !== 'create' || !isRoot(item) || isEarly(item) || !owners.has(item.uid)) continue;
     if (query.objects.containersOf(item).some(({ key }) => items.get(key)?.todo === 'create')) continue;
     try {
-      await tryAdmission(item);
+      await writer.tryCreate(item);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       settle(item, 'failed', error.message);
@@ -134,8 +136,8 @@ function fitsDefinition(catalog: Catalog, { definition, object }: Item): boolean
 }
 
 /** The cluster may have returned to an earlier release, or switched a gate off, since the deletion. */
-function noteUnavailable({ definition, object, notes }: Item, features: Features): void {
-  if (!definition.builtIn) return;
+function noteUnavailable({ definition, object, notes }: Item, features: Features | undefined): void {
+  if (!definition.builtIn || features === undefined) return;
   const lacked = unavailableFields(object, definition.schema, features).find(
     ({ field }) => !field.startsWith('status'),
   );
@@ -145,8 +147,10 @@ function noteUnavailable({ definition, object, notes }: Item, features: Features
 
 function noteVolume(item: Item, current: KubeObject | undefined): void {
   const [old, now] = [item.object, current] as readonly (Partial<PersistentVolume> | undefined)[];
-  if (now !== undefined && now.spec?.claimRef?.uid !== old?.spec?.claimRef?.uid)
-    item.notes.push('it is no longer reserved for its claim');
+  const was = old?.spec?.claimRef;
+  const is = now?.spec?.claimRef;
+  const isReserved = is?.uid ? is.uid === was?.uid : is?.name === was?.name;
+  if (now !== undefined && !isReserved) item.notes.push('it is no longer reserved for its claim');
   else if (item.outcome !== 'exists' && old?.spec?.persistentVolumeReclaimPolicy === 'Delete')
     item.notes.push('its reclaim policy is Delete, so its data may be gone');
 }

@@ -3,8 +3,8 @@ import type { Secret } from '../../apiserver/api/core/secret.ts';
 import type { Charge } from '../../apiserver/registry/charge.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import type { OwnerReference } from '../../apiserver/scheme/meta-v1.ts';
-import { isKind, type Located } from '../objects.ts';
-import type { Consequences, Outcome } from '../reports.ts';
+import { isKind, type Located, objectName } from '../objects.ts';
+import { type Consequences, type Outcome, resourceText } from '../reports.ts';
 
 /**
  * The annotation of an object whose undelete is not finished: a dependent that waits for its owner references, or a
@@ -12,7 +12,17 @@ import type { Consequences, Outcome } from '../reports.ts';
  */
 export const UNFINISHED = 'undelete.keelson/unfinished';
 
-export const isUnfinished = ({ metadata }: KubeObject): boolean => metadata?.annotations?.[UNFINISHED] !== undefined;
+/** The field manager that marks such an object after ordinary requests, because controllers copy annotations. */
+export const UNFINISHED_MANAGER = 'keelson-undelete';
+/** Begins the annotation of an object that was restored with a new UID. The old one follows. */
+export const FORMER_UID = 'undelete.keelson/was-';
+
+export const isUnfinished = ({ metadata }: KubeObject): boolean =>
+  metadata?.annotations?.[UNFINISHED] !== undefined ||
+  metadata?.managedFields?.some(({ manager }) => manager === UNFINISHED_MANAGER) === true;
+/** Reports whether an object has a UID, or was restored from the one that had it. */
+export const hasHadUid = ({ metadata }: KubeObject, uid: string): boolean =>
+  metadata?.uid === uid || metadata?.annotations?.[FORMER_UID + uid] !== undefined;
 export const isTerminating = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
 export const hasController = ({ metadata }: KubeObject): boolean =>
   metadata?.ownerReferences?.some(({ controller }) => controller === true) === true;
@@ -52,6 +62,10 @@ export function accountOf(
     object.metadata?.annotations ?? {};
   return { name, uid };
 }
+
+/** Returns `RESOURCE/NAMESPACE/NAME`. */
+export const titleOf = (item: Item): string =>
+  [resourceText(objectName(item)), ...(item.namespace === '' ? [] : [item.namespace]), item.name].join('/');
 
 /** Ends the work on an item. */
 export function settle(item: Item, outcome: Outcome, note?: string): void {

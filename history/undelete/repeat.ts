@@ -1,6 +1,6 @@
 import type { PastQuery } from '../query.ts';
 import type { Point } from '../span.ts';
-import { type Item, settle } from './item.ts';
+import { hasHadUid, type Item, settle } from './item.ts';
 
 /**
  * Skips the missing objects that have existed since an earlier undelete brought their root back: they were deleted on
@@ -19,11 +19,7 @@ export async function skipDeletedAgain(query: PastQuery, items: ReadonlyMap<stri
   if (missing.size === 0) return;
   const check = async (key: string, point: Point): Promise<void> => {
     const { item, since = 0 } = missing.get(key) ?? {};
-    if (
-      item?.todo === 'create' &&
-      point.revision > since &&
-      (await objects.at(point, item))?.metadata?.uid === item.uid
-    )
+    if (item?.todo === 'create' && point.revision > since && hasHadUid((await objects.at(point, item)) ?? {}, item.uid))
       settle(item, 'skipped', 'it was deleted after the undelete');
   };
   const oldest = [...returns.values()].reduce((a, b) => Math.min(a, b));

@@ -1,99 +1,100 @@
-import type { Admission } from '../../apiserver/admission/plugin.ts';
 import { ApiError, badRequest } from '../../apiserver/errors.ts';
-import { admitValidation } from '../../apiserver/registry/admit.ts';
-import type { Catalog } from '../../apiserver/registry/catalog.ts';
-import type { Charge } from '../../apiserver/registry/charge.ts';
-import { copyObject } from '../../apiserver/registry/object-meta.ts';
-import type { RequestContext } from '../../apiserver/request.ts';
-import type { Features } from '../../apiserver/scheme/features.ts';
 import { consequenceLines } from '../harms.ts';
-import { Allocations, type Pools } from '../in-store/allocations.ts';
-import { Writer, type WriterParts } from '../in-store/writer.ts';
-import { PAST_LIMITS } from '../limits.ts';
-import { expires, type Named, objectName } from '../objects.ts';
+import { expires, type Located, type Named, objectName } from '../objects.ts';
+import { allowedOf, isSet, momentOf, selectionOf } from '../parameters.ts';
 import { type Moment, pointReport } from '../past.ts';
 import { authorizedPlace, type PastQuery } from '../query.ts';
-import { type Harm, type PointReport, resourceText, type UndeleteReport } from '../reports.ts';
+import type { PointReport, UndeleteReport } from '../reports.ts';
+import type { Point } from '../span.ts';
 import { conflictAdvice } from './advice.ts';
 import { Collection, type Root } from './collect.ts';
 import { type DecideOptions, decide } from './decide.ts';
-import type { Item } from './item.ts';
+import { type Item, titleOf } from './item.ts';
 import { restorePoint } from './restore-point.ts';
 import { type Selection, select } from './select.ts';
 
-export interface UndeleteOptions {
+export interface UndeleteParts extends Pick<DecideOptions, 'catalog' | 'features' | 'writer'> {
+  /** Also restores the missing CRDs of the objects, without their other objects. */
+  readonly withDefinitions?: boolean;
+  /** Is asked before anything is written. Errors: any, which end the undelete. */
+  readonly confirm?: ((plan: UndeleteReport) => Promise<void>) | undefined;
+}
+
+interface Options extends UndeleteParts, Pick<DecideOptions, 'allowed'> {
   readonly at: Moment | undefined;
   readonly dryRun: boolean;
   /** Restores the other objects although some names are taken. */
   readonly skipExisting: boolean;
-  readonly skipAdmission: boolean;
-  readonly allowed: readonly Harm[];
 }
 
-export interface UndeleteParts extends Pick<WriterParts, 'store' | 'clock' | 'signal'> {
-  readonly catalog: Catalog;
-  readonly features: Features;
-  readonly admission: Admission;
-  readonly pools: Pools;
-  readonly context: RequestContext;
+/** The objects of a request that are deleted, or were at one time. */
+interface Found extends Pick<UndeleteReport, 'point' | 'notes'> {
+  readonly items: ReadonlyMap<string, Item>;
+  readonly named?: Item | undefined;
 }
 
-const EVERYTHING = { definition: { group: '*', version: '*', plural: '*' }, namespace: '', name: '' };
+const optionsOf = (parameters: URLSearchParams, parts: UndeleteParts): Options => ({
+  ...parts,
+  at: momentOf(parameters, 'at'),
+  dryRun: isSet(parameters, 'dryRun', 'All'),
+  allowed: allowedOf(parameters),
+  skipExisting: isSet(parameters, 'skipExisting', 'true'),
+});
 
 /**
- * Restores an object and everything that was deleted with it. The caller needs the verbs `undelete` and `create` for
- * every object, and validating admission treats each as the caller's own creation. Errors: ApiError.
+ * Restores the named object, or else those that the parameters select, and everything that was deleted with them. The
+ * caller needs the verbs `undelete` and `create` for every object. Errors: ApiError.
  */
 export async function undelete(
   query: PastQuery,
-  named: Named,
-  options: UndeleteOptions & UndeleteParts,
+  { named, parameters }: { readonly named: Named | undefined; readonly parameters: URLSearchParams },
+  parts: UndeleteParts,
 ): Promise<UndeleteReport> {
-  const { past, access } = query;
-  past.usesArchive = true;
-  const place = await authorizedPlace(query, named, 'undelete');
-  if (expires(place.definition)) throw badRequest(`${named.resource} expire and cannot be undeleted`);
-  await access.demand('create', { ...place, name: '' });
-  if (options.skipAdmission) await access.demand('*', EVERYTHING);
-  const point = await restorePoint(query, place, options.at);
-  const collection = new Collection(query, [place.key]);
-  await collection.add([{ place, point }]);
-  const root = collection.items.get(place.key);
-  await decide(query, collection.items, decideOptions(root, options));
-  if (root?.outcome === 'skipped' || root?.outcome === 'failed')
-    throw new ApiError(
-      409,
-      'Conflict',
-      `cannot undelete ${titleOf(root)}: ${[...root.notes, ...consequenceLines(root.verdict ?? {})].join('; ')}`,
-    );
-  // The root is usually written last, so a rejection must be known now.
-  if (root?.todo === 'create') await admit(root, { ...options, dryRun: true });
-  return restore(
-    query,
-    { items: [...collection.items.values()], named: root, point: pointReport(point), notes: [] },
-    options,
-  );
+  const options = optionsOf(parameters, parts);
+  if (named === undefined) return restore(query, await findSelected(query, selectionOf(parameters), options), options);
+  if (parameters.has('labelSelector') || parameters.has('until'))
+    throw badRequest('the parameters labelSelector and until cannot be combined with a name');
+  return restore(query, await findNamed(query, named, options), options);
 }
 
-/**
- * Restores the objects of a selection, each like a named one and with the same permissions. Only those that the caller
- * may list are selected. Errors: ApiError.
- */
-export async function undeleteSelection(
+/** Like `undelete`, for objects of one point that the caller has chosen. */
+export async function undeleteAll(
   query: PastQuery,
-  selection: Selection,
-  options: UndeleteOptions & UndeleteParts,
+  request: {
+    readonly places: readonly Located[];
+    readonly point: Point;
+    readonly notes: readonly string[];
+    readonly parameters: URLSearchParams;
+  },
+  parts: UndeleteParts,
 ): Promise<UndeleteReport> {
-  const { past, access } = query;
+  const { places, point, notes } = request;
+  const collection = new Collection(query, places, parts.writer.limits);
+  await collection.add(places.map((place) => ({ place, point })));
+  const found = { items: collection.items, point: pointReport(point), notes };
+  return restore(query, found, optionsOf(request.parameters, parts));
+}
+
+async function findNamed(query: PastQuery, named: Named, options: Options): Promise<Found> {
+  query.past.usesArchive = true;
+  const place = await authorizedPlace(query, named, 'undelete');
+  if (expires(place.definition)) throw badRequest(`${named.resource} expire and cannot be undeleted`);
+  await query.access.demand('create', { ...place, name: '' });
+  const point = await restorePoint(query, place, options.at);
+  const collection = new Collection(query, [place], options.writer.limits);
+  await collection.add([{ place, point }], options);
+  return { items: collection.items, named: collection.items.get(place.key), point: pointReport(point), notes: [] };
+}
+
+/** Selects only the objects that the caller may list. */
+async function findSelected(query: PastQuery, selection: Selection, options: Options): Promise<Found> {
+  const { past } = query;
   if (options.at !== undefined) throw badRequest('the parameter at needs a resource and a name');
   if (selection.labels.everything && selection.since === undefined)
     throw badRequest('a selection needs the parameter since or labelSelector');
-  if (options.skipAdmission) await access.demand('*', EVERYTHING);
   const { roots, notes } = await select(query, selection);
-  const collection = new Collection(
-    query,
-    roots.map(({ place }) => place.key),
-  );
+  const places = roots.map(({ place }) => place);
+  const collection = new Collection(query, places, options.writer.limits);
   let point: PointReport | undefined;
   let batch: Root[] = [];
   for (const { place, revision } of roots) {
@@ -107,47 +108,28 @@ export async function undeleteSelection(
     batch.push({ place, point: { span, revision } });
   }
   await collection.add(batch);
-  await decide(query, collection.items, decideOptions(undefined, options));
-  const items = [...collection.items.values()];
-  return restore(query, { items, named: undefined, point: point ?? pointReport(past.now), notes }, options);
+  return { items: collection.items, point: point ?? pointReport(past.now), notes };
 }
 
-const decideOptions = (named: Item | undefined, options: UndeleteOptions & UndeleteParts): DecideOptions => ({
-  catalog: options.catalog,
-  features: options.features,
-  named,
-  allowed: options.allowed,
-  isExplicit: options.at !== undefined,
-  tryAdmission: (item) => admit(item, { ...options, dryRun: true }),
-});
-
-interface Plan extends Pick<UndeleteReport, 'point' | 'notes'> {
-  readonly items: readonly Item[];
-  readonly named: Item | undefined;
-}
-
-async function restore(
-  query: PastQuery,
-  plan: Plan,
-  options: UndeleteOptions & UndeleteParts,
-): Promise<UndeleteReport> {
-  const { items, named, point } = plan;
-  const { dryRun, context } = options;
-  const blocked = !options.skipExisting && items.some(({ outcome }) => outcome === 'conflict');
-  const advice = await conflictAdvice(query, items, { isBlocked: blocked });
-  const allocations = new Allocations(options.pools, options.clock);
-  context.audit?.annotate('undelete.keelson/revision', String(point.revision));
-  if (dryRun || blocked) {
-    for (const item of items) if (item.todo === 'create') await allocations.reserve(item, { dryRun: true });
-  } else {
-    const parts = { ...options, objects: query.objects, allocations, named };
-    try {
-      await new Writer({ ...parts, admit: (item) => admit(item, options) }, items).run();
-    } finally {
-      context.audit?.annotate('undelete.keelson/restored', restoredText(items));
-    }
+async function restore(query: PastQuery, found: Found, options: Options): Promise<UndeleteReport> {
+  const { named, point } = found;
+  const { dryRun, writer, confirm } = options;
+  await decide(query, found.items, { ...options, named, isExplicit: options.at !== undefined });
+  if (named?.outcome === 'skipped' || named?.outcome === 'failed') {
+    const reasons = [...named.notes, ...consequenceLines(named.verdict ?? {})];
+    throw new ApiError(409, 'Conflict', `cannot undelete ${titleOf(named)}: ${reasons.join('; ')}`);
   }
-  return {
+  // The root is usually written last, so a rejection must be known now.
+  if (named?.todo === 'create') await writer.tryCreate(named);
+  const items = [...found.items.values()];
+  const blocked = !options.skipExisting && items.some(({ outcome }) => outcome === 'conflict');
+  const plan = { items, named, revision: point.revision };
+  const notes = [
+    ...found.notes,
+    ...(await conflictAdvice(query, items, { isBlocked: blocked })),
+    ...(await writer.prepare(plan, { isShown: dryRun || blocked || confirm !== undefined })),
+  ];
+  const report = (more: readonly string[] = []): UndeleteReport => ({
     point,
     dryRun,
     blocked,
@@ -158,32 +140,9 @@ async function restore(
       notes: item.notes,
       ...item.verdict,
     })),
-    notes: [...plan.notes, ...advice],
-  };
-}
-
-/** Runs validating admission as for a POST by the caller. The object was mutated when it was first created. */
-async function admit(item: Item, parts: UndeleteOptions & UndeleteParts): Promise<Charge | undefined> {
-  if (parts.skipAdmission) return undefined;
-  const { catalog, dryRun, context } = parts;
-  const { namespace, name, object } = item;
-  const { group, plural: resource } = item.definition;
-  const version = object.apiVersion?.split('/').at(-1) ?? '';
-  const definition = catalog.lookup(group, version, resource) ?? { ...item.definition, version };
-  const request = { isResourceRequest: true, verb: 'create', group, version, resource, namespace, name: '' };
-  const info = { ...context.info, ...request, parts: [resource] };
-  const options = { dryRun, context: { ...context, info } };
-  const target = { definition, namespace, name, subresource: '', options };
-  return admitValidation(parts, target, { operation: 'CREATE', object: copyObject(object) });
-}
-
-const titleOf = (item: Item): string =>
-  [resourceText(objectName(item)), ...(item.namespace === '' ? [] : [item.namespace]), item.name].join('/');
-
-function restoredText(items: readonly Item[]): string {
-  const written = items.filter(({ outcome, todo }) => outcome === 'restored' && todo !== 'create');
-  const more = written.length - PAST_LIMITS.auditedObjects;
-  return [...written.slice(0, PAST_LIMITS.auditedObjects).map(titleOf), ...(more > 0 ? [`${more} more`] : [])].join(
-    ', ',
-  );
+    notes: [...notes, ...more],
+  });
+  if (dryRun || blocked) return report();
+  if (items.some(({ todo }) => todo !== 'nothing')) await confirm?.({ ...report(), dryRun: true });
+  return report(await writer.write(plan));
 }

@@ -13,7 +13,7 @@ import { ChargedQuotas } from './quotas.ts';
 
 type Undo = () => Promise<void>;
 
-export interface WriterParts extends BatchParts {
+export interface TransactionParts extends BatchParts {
   readonly allocations: Allocations;
   /** The object that the client has named. Its rejection ends the undelete. */
   readonly named: Item | undefined;
@@ -28,8 +28,8 @@ export interface WriterParts extends BatchParts {
  * and gets them in the transaction that creates its last owner. The store is thus consistent after every transaction:
  * no owner lacks its dependents, and no dependent names an absent owner. Errors: ApiError.
  */
-export class Writer {
-  readonly #parts: WriterParts;
+export class Transactions {
+  readonly #parts: TransactionParts;
   readonly #items: readonly Item[];
   readonly #dependents: ReadonlyMap<string, readonly { readonly item: Item }[]>;
   /** The UIDs that are neither stored nor in the batch. */
@@ -46,7 +46,7 @@ export class Writer {
   /** Reverts the allocations of the batch's items. */
   readonly #undo = new Map<Item, Undo[]>();
 
-  constructor(parts: WriterParts, items: readonly Item[]) {
+  constructor(parts: TransactionParts, items: readonly Item[]) {
     this.#parts = parts;
     this.#items = items;
     this.#quotas = new ChargedQuotas(parts.store);
