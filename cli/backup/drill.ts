@@ -43,7 +43,8 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
       return EXIT.failure;
     }
     const left = await withArchive(settings.archive, findLastDeparture);
-    const report = left === undefined ? reportOf(copy.drill) : reportLeft(copy.drill, left, settings);
+    const drill = copy.drill.isRecording ? await withRestoredObjects(copy.drill, settings) : copy.drill;
+    const report = left === undefined ? reportOf(drill) : reportLeft(drill, left, settings);
     if (settings.keeps) {
       const served = await serve(copy, join(scratch.path, 'kubeconfig'), components);
       print({ data: { ...report.data, ...served.data }, lines: [...report.lines, '', ...served.lines] });
@@ -92,6 +93,13 @@ async function attempt(
   }
 }
 
+/** A recording has no store to restore, so its drill also writes its objects to a cluster. */
+async function withRestoredObjects(drill: Drill, settings: DrillSettings): Promise<Drill> {
+  if (drill.problems.length > 0) return drill;
+  const { restored, problems, warnings } = await (await import('./drill-recording.ts')).drillRecording(settings, drill);
+  return { ...drill, restored, problems, warnings: [...drill.warnings, ...warnings] };
+}
+
 const namesPoint = ({ target, timeline }: DrillSettings): boolean => target.type !== 'latest' || timeline !== undefined;
 
 async function serve(copy: DrillCopy, kubeconfig: string, components: Components): Promise<Report> {
@@ -130,7 +138,9 @@ function reportOf({ point, ...drill }: Drill, verdict = verdictLines(drill)): Re
     lines: [
       `Restored ${pointText(point)} of timeline ${timeline} in ${(tookMs / 1000).toFixed(1)} s: ${counted(keys, 'key')}.`,
       `The state hash matches. Read ${counted(objects, 'Kubernetes object')}.`,
-      drill.isRecording ? 'The archive is a recording, for history, diff and fork.' : CERTIFICATES[certificates],
+      drill.isRecording
+        ? `The archive is a recording. An empty local cluster got ${counted(drill.restored ?? 0, 'object')} from it.`
+        : CERTIFICATES[certificates],
       ...(drill.plan === undefined ? [] : describePlan(drill.plan)),
       ...warnings.map((warning) => `Warning: ${warning}`),
       ...verdict,
@@ -139,9 +149,7 @@ function reportOf({ point, ...drill }: Drill, verdict = verdictLines(drill)): Re
   };
 }
 
-const verdictLines = ({ problems, isRecording }: Pick<Drill, 'problems' | 'isRecording'>): readonly string[] => [
+const verdictLines = ({ problems }: Pick<Drill, 'problems'>): readonly string[] => [
   ...problems.map((problem) => `Problem: ${problem}`),
-  isRecording
-    ? `The recorded objects can${problems.length === 0 ? '' : ' NOT all'} be read.`
-    : `The restore ${problems.length === 0 ? 'works' : 'would NOT work'}.`,
+  `The restore ${problems.length === 0 ? 'works' : 'would NOT work'}.`,
 ];

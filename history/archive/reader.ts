@@ -49,7 +49,7 @@ export class ArchiveReader {
   readonly last: LastSpan;
   /** The prefix of the objects' keys. */
   readonly prefix: string;
-  readonly isRecording: boolean;
+  readonly recording: Recording | undefined;
   readonly catalog = new Catalog();
   readonly #parts: ReaderParts;
   /** The advice for each resource that has a value which could not be decrypted. */
@@ -59,7 +59,7 @@ export class ArchiveReader {
     this.#parts = parts;
     this.last = parts.last;
     this.prefix = parts.stored.prefix;
-    this.isRecording = parts.recording !== undefined;
+    this.recording = parts.recording;
     this.catalog.replace([], [...builtInResources().values()].flat());
   }
 

@@ -35,6 +35,8 @@ const RULES: Partial<Record<KnownKind['kind'], (object: never, item: Item) => vo
     if (statusOf(item) !== undefined) spec.suspend = true;
     if (spec.manualSelector) return;
     delete spec.selector;
+    // A Job without labels gets those of its template, with the new UID.
+    if (sameJson(metadata.labels, spec.template.metadata?.labels)) delete metadata.labels;
     for (const { labels } of [metadata, spec.template.metadata ?? {}]) remove(labels, JOB_LABELS);
   },
   // A claim that is marked as bound while its volume names another UID is lost for good.

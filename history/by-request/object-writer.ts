@@ -98,9 +98,10 @@ export class ObjectWriter {
         throw error;
       }
       if (hasHadUid(current, item.uid)) return current;
-      return isDefaultAccount(item) && isPristine(current)
-        ? this.#requests.patch(item, object, { manager })
-        : undefined;
+      if (!isDefaultAccount(item) || !isPristine(current)) return undefined;
+      // A server records no manager for an object that has none.
+      const metadata = { ...object.metadata, managedFields: item.object.metadata?.managedFields ?? [] };
+      return this.#requests.patch(item, { ...object, metadata }, { manager });
     }
   }
 

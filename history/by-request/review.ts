@@ -18,6 +18,8 @@ import { accountOf, hasController, hasEnded, type Item, isRoot, settle } from '.
 import { isRoutine } from '../undelete/routine.ts';
 import { isOfProvider } from './provider.ts';
 
+export const NO_VALUES = 'its values were not recorded';
+
 export interface Circumstances {
   readonly query: PastQuery;
   readonly allowed: readonly Harm[];
@@ -45,8 +47,7 @@ export async function review(items: readonly Item[], circumstances: Circumstance
       item.notes.length = 0;
       settle(item, 'skipped', reason);
     } else if (item.todo !== 'create') continue;
-    else if (item.object.metadata?.annotations?.[VALUES_OMITTED])
-      settle(item, 'failed', 'its values were not recorded');
+    else if (item.object.metadata?.annotations?.[VALUES_OMITTED]) settle(item, 'failed', NO_VALUES);
     else item.notes.push(...lossesOf(item));
   }
   await reviewVolumes(items, circumstances);

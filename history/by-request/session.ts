@@ -15,7 +15,8 @@ import { isKind, type Named, type ObjectDecoder } from '../objects.ts';
 import { allowedOf, isSet, momentOf } from '../parameters.ts';
 import type { PastQuery } from '../query.ts';
 import { type Noted, withNotes } from '../read.ts';
-import { VALUES_OMITTED } from '../recording/format.ts';
+import { type Recording, VALUES_OMITTED } from '../recording/format.ts';
+import { isOmitted } from '../recording/omissions.ts';
 import { type RevertPlan, resourceText, type UndeleteReport } from '../reports.ts';
 import { planRevert, revertRequestOf } from '../revert/plan.ts';
 import type { States } from '../revert/step.ts';
@@ -32,7 +33,7 @@ import { RequestWriter, type RequestWriterParts } from './writer.ts';
 export interface SessionOptions
   extends Pick<UndeleteParts, 'confirm'>,
     Pick<QueryOptions, 'authorizer'>,
-    Partial<Pick<RequestWriterParts, 'onWait' | 'isOther'>> {
+    Partial<Pick<RequestWriterParts, 'onWait' | 'isOther' | 'stallMs'>> {
   /** Whether the caller can open the archive again after `ArchiveBehind`. */
   readonly mayWait?: boolean;
 }
@@ -86,7 +87,7 @@ export class RequestSession {
 
   async #undelete(call: Call): Promise<object> {
     const { query, parameters } = call;
-    const { isOther = false, onWait = () => undefined, confirm } = this.#options;
+    const { isOther = false, onWait = () => undefined, stallMs = REQUEST_LIMITS.stallMs, confirm } = this.#options;
     const { last, catalog } = this.#reader;
     if (parameters.has('skipAdmission'))
       throw badRequest("only a Keelson API server's own undelete can skip admission");
@@ -97,7 +98,7 @@ export class RequestSession {
     };
     const parts = {
       catalog,
-      writer: new RequestWriter({ ...circumstances, requests: this.#requests, onWait, checkPoint }),
+      writer: new RequestWriter({ ...circumstances, requests: this.#requests, onWait, stallMs, checkPoint }),
       withDefinitions: isOther,
       confirm: confirm && (async (plan: UndeleteReport) => confirm(await this.#completed(call, plan))),
     };
@@ -112,7 +113,10 @@ export class RequestSession {
   async #revert(call: Call): Promise<object> {
     const { query, named, parameters } = call;
     const time = iso(nodeClock.wallMs());
-    const request = { ...revertRequestOf(parameters, named), whyUnrecorded };
+    const request = {
+      ...revertRequestOf(parameters, named),
+      whyUnrecorded: whyUnrecorded.bind(undefined, this.#reader.recording),
+    };
     const plan: RevertPlan = await this.#explained(call, planRevert(query, request));
     // The archive will use the present's revision for other changes.
     const now = { revision: this.#reader.last.to, time, source: 'live' };
@@ -171,7 +175,8 @@ export class RequestSession {
   }
 
   #query(cluster: ClusterObjects, namespace: string): PastQuery {
-    const { last, catalog, prefix, reveal, isRecording } = this.#reader;
+    const { last, catalog, prefix, reveal, recording } = this.#reader;
+    const isRecording = recording !== undefined;
     const uidOf = ({ group, plural }: Kind, { key, value }: PastValue): string | undefined => {
       try {
         const plain = reveal({ group, resource: plural }, key, value);
@@ -205,8 +210,15 @@ async function adopt({ metadata }: KubeObject, cluster: ClusterObjects): Promise
 }
 
 /** Keeps a revert from taking an omission of the recording for a change. */
-function whyUnrecorded({ before, current }: States, { span, revision }: Point): string | undefined {
-  if (current === undefined) return undefined;
+function whyUnrecorded(
+  recording: Recording | undefined,
+  { place, before, current }: States,
+  { span, revision }: Point,
+): string | undefined {
+  if (current === undefined || recording === undefined) return undefined;
+  const { omissions } = recording;
+  if (omissions.namespaces.includes(place.namespace) || isOmitted(place.definition, omissions))
+    return 'the recording omits them';
   if (before?.metadata?.annotations?.[VALUES_OMITTED]) return 'their values were not recorded';
   const createdMs = Date.parse(current.metadata?.creationTimestamp ?? '');
   const isOlder = before === undefined && createdMs + REQUEST_LIMITS.archiveLagMs < (span.timeOf(revision) ?? 0);

@@ -20,6 +20,8 @@ import { type Circumstances, isDefaultAccount, review } from './review.ts';
 
 export interface RequestWriterParts extends Circumstances {
   readonly requests: Requests;
+  /** Failures count as passing until no write has succeeded for this long. */
+  readonly stallMs: number;
   /** Receives a sentence when the undelete starts to wait. */
   onWait(text: string): void;
   /** May reject the revision of a plan, by any error. */
@@ -136,6 +138,9 @@ class Run {
       }
       await this.#finish(items.filter((item) => !this.#held.has(item)));
     });
+    for (const item of items)
+      if (item.todo === 'finish' && this.#lacksOwner(item))
+        note(item, 'it lacks its owner until a repetition restores that');
     const survivors = items.filter(
       ({ outcome, owners }) => outcome === 'exists' && owners.some(({ uid }) => this.#writer.uids.has(uid)),
     );
@@ -155,7 +160,7 @@ class Run {
       const [[resource, error] = []] = this.#failures;
       if (resource === undefined || error === undefined) return;
       if (announced !== resource && error.code !== 404)
-        this.#parts.onWait(`Retrying ${resource} for up to ${REQUEST_LIMITS.stallMs / 1000} s: ${error.message}`);
+        this.#parts.onWait(`Retrying ${resource} for up to ${this.#parts.stallMs / 1000} s: ${error.message}`);
       announced = resource;
     }
   }
@@ -177,7 +182,7 @@ class Run {
         if (!(error instanceof ApiError)) throw error;
         const isPassing = this.#isPassing(item, error);
         if (isPassing) this.#failures.set(plural, error);
-        if (!isPassing || nodeClock.nowMs() - this.#progressMs > REQUEST_LIMITS.stallMs)
+        if (!isPassing || nodeClock.nowMs() - this.#progressMs > this.#parts.stallMs)
           settle(item, 'failed', error.message);
       }
     });

@@ -46,6 +46,11 @@ export interface ForkImage extends Omit<ForkSettings, 'caPem'> {
   readonly notes: readonly string[];
 }
 
+/** Returns the image of a cluster without objects, which serves the release that is nearest to `release`. */
+export function emptyImage(release: string | undefined): ForkImage {
+  return { ...new Survey().conclude(release), entries: new Map(), hasReplacedSecrets: false, gaps: [] };
+}
+
 const LOST_CLAIMS = 'Claims whose PersistentVolume is left out become Lost, and their new Pods stay pending.';
 
 /** Collects the objects of a source. Every object passes `makeSafe` here, whatever its source. */

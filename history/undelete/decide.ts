@@ -52,11 +52,11 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
   const skipOrphans = (): Promise<void> => checkOwners(items, present);
   await skipOrphans();
   if (options.isExplicit) await skipFinished(query, all, options.allowed);
-  if (!options.allowed.includes('tokens'))
-    await skipRevoked(
-      query,
-      all.filter((item) => item !== named),
-    );
+  // An interrupted undelete has restored the account of a token, which therefore looks as if it had been revoked.
+  const isResumed = (item: Item): boolean =>
+    items.get(item.rootKey)?.todo === 'finish' && accountOf(item, item.object) !== undefined;
+  const tokens = all.filter((item) => item !== named && !isResumed(item));
+  if (!options.allowed.includes('tokens')) await skipRevoked(query, tokens);
   // A skipped owner leaves its claim behind, without which the claim's volume would be destroyed.
   do await skipOrphans();
   while (await skipHarmful(query, all, options.allowed));

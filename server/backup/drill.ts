@@ -53,6 +53,8 @@ export interface Drill extends DrillResult {
   readonly certificates: CertDirectory['layout'] | 'none';
   /** Set if the objects were recorded through the Kubernetes API, so that there is no store to restore. */
   readonly isRecording?: true;
+  /** The number of a recording's objects that were written to a local cluster. */
+  readonly restored?: number;
   /** How a master would begin its generation. Absent without the keys of masters. */
   readonly plan?: PlanSummary | undefined;
   /** What does not prevent a restore, but should be known. */

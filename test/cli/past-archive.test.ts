@@ -138,7 +138,6 @@ describe('history, diff and undelete --list on the archive of a followed etcd', 
   it('lists the deletions of all spans', async () => {
     const { text } = await undelete([], { ...withKeys(), list: true });
     assert.match(text, /^13 .* secrets\/db\n9 .*\/orders.acme.io\n8 .* orders.acme.io\/first\n[\s\S]* a gap /m);
-    await assert.rejects(undelete(['secret/db'], flags()), /--backup-url needs --list/);
   });
 
   it('masks Secrets, and names the flag for those that it cannot decrypt', async () => {

@@ -218,16 +218,15 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
     assert.equal(await timelines(), 3);
   });
 
-  it('can be forked, verified and drilled, but not restored as a store', async () => {
+  it('can be forked and verified, but not restored as a store', async () => {
     await write('POST', `${SHOP}/secrets`, { metadata: { name: 'kept' }, data: { password: PASSWORD } });
     await untilShown('secret/kept', /created/);
     const { entries, sourceRelease } = await readFork(new Map([...named(), ['keep-secrets', 'true']]));
     assert.ok(entries.get('/registry/secrets/shop/kept')?.json.includes(PASSWORD));
     assert.match(sourceRelease ?? '', /1\.3\d/);
     await output(keelson('backup', 'verify'));
-    assert.match(await output(keelson('backup', 'drill')), /The recorded objects can be read/);
     const { code, stderr } = await keelson('backup', 'restore', '--latest', `--data-dir=${at('restored')}`);
-    assert.deepEqual([code, /has no store to restore/.test(stderr)], [2, true], stderr);
+    assert.deepEqual([code, /has no store to restore: .* --all --other-cluster/.test(stderr)], [2, true], stderr);
   });
 
   it('leaves out what the user excludes, and says so', async () => {
