@@ -1,4 +1,5 @@
 import { ApiError, badRequest } from '../apiserver/errors.ts';
+import { changesSince } from './changes.ts';
 import { deletedSince } from './deleted.ts';
 import { diffSince } from './diff.ts';
 import { objectHistory } from './object-history.ts';
@@ -29,6 +30,7 @@ export async function readPast(query: PastQuery, { operation, named, parameters 
       });
     case 'diff':
       if (since === undefined) throw badRequest('the parameter since is required');
+      if (isSet(parameters, 'each', 'true')) return changesSince(query, parameters);
       return diffSince(query, parameters.get('namespace') ?? '', since);
     case 'deleted':
       return deletedSince(query, selectionOf(parameters));
