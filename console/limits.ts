@@ -1,3 +1,5 @@
+const MIB = 1024 * 1024;
+
 /** The console's limits. */
 export const CONSOLE_LIMITS = {
   /** Largest body that the browser may send, in bytes. */
@@ -16,12 +18,9 @@ export const CONSOLE_LIMITS = {
   kindsMs: 15_000,
   /** Maximum number of concurrent list requests for one tree. */
   parallelLists: 8,
-  /**
-   * Maximum number of objects per kind in a tree, and of events per namespace. A Pod that fails to start has several
-   * events.
-   */
-  maxObjects: 500,
-  maxEvents: 10_000,
+  /** The objects of one tree, and its events, in bytes of JSON: about 100,000 and 30,000. Lists end there. */
+  treeBytes: 32 * MIB,
+  eventBytes: 8 * MIB,
   maxEventsOfObject: 20,
 
   /** Maximum number of versions per response, and of changed fields listed per version. */
@@ -30,6 +29,17 @@ export const CONSOLE_LIMITS = {
   maxValueLength: 120,
   /** Maximum number of fields, and of conditions, in a status summary. */
   maxStatusItems: 20,
+
+  /** Maximum number of changes per response, and the size of each one's diff in characters. */
+  changesPage: 100,
+  maxDiffLength: 20_000,
+  /** Requests that read the archive at once. Each replays a part of it. */
+  archiveReaders: 2,
+  /** How long a request about the past waits for its turn, and the pause between its attempts. */
+  pastTurnMs: 60_000,
+  pastRetryMs: 500,
+  /** The plans of reverts that wait for a confirmation. A new one evicts the oldest. */
+  offerBytes: 64 * MIB,
 
   /** Maximum number of rows in each table of the usage. */
   maxUsageRows: 15,

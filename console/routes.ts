@@ -1,38 +1,31 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { stringify } from 'yaml';
 import { USAGE_PATH } from '../base/usage-report.ts';
-import { undeleteWithNotes } from '../history/by-request/revert.ts';
 import { type KubeClient, successOf } from '../kube-client/client.ts';
 import { type Kind, listPath, readKinds } from '../kube-client/kinds.ts';
-import { lineDiff } from '../kube-client/objects/line-diff.ts';
 import { isSecret, masked } from '../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../kube-client/objects/stored-object.ts';
-import { askPast, servedPast } from '../kube-client/past.ts';
+import { isAllowed } from '../kube-client/permission.ts';
 import { StatusError } from '../kube-client/status-error.ts';
 import { UsageReader } from '../kube-client/usage/reader.ts';
-import { isAllowed, type Right } from './cluster/access.ts';
 import { readEvents } from './cluster/events.ts';
 import { currentObject, historyOf, versionAt } from './cluster/history.ts';
 import { objectPath } from './cluster/object-path.ts';
 import { pulse } from './cluster/pulse.ts';
-import { planUpdate, restore } from './cluster/restore.ts';
 import { statusSummary } from './cluster/status.ts';
 import { objectTree } from './cluster/tree.ts';
 import { readUsage } from './cluster/usage.ts';
+import { diffOf, yamlOf } from './cluster/yaml.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import type {
   ApiServerState,
   BackupState,
-  DeletedObjects,
   DiffLine,
   History,
   ObjectTree,
   ObjectView,
   Pulse,
-  Reversion,
   SessionInfo,
   StoreState,
-  Undeletion,
   UsageState,
 } from './page/contract.ts';
 import type { Session } from './sessions.ts';
@@ -45,7 +38,8 @@ export interface Capabilities {
 }
 
 /** The state of the members is monitoring data: users that may get /metrics can see it. */
-const SEE_MEMBERS: Right = { get: '/metrics' };
+const SEE_MEMBERS = { verb: 'get', path: '/metrics' };
+const EVERYTHING = { verb: '*', group: '*', resource: '*' };
 
 /** Registers the page's routes. A response contains only data that the API server allows the session's user to see. */
 export function routes(
@@ -57,8 +51,8 @@ export function routes(
     const { user, api } = sessionOf(request);
     const [mayWatch, usage, mayKill] = await Promise.all([
       members !== undefined && isAllowed(api, SEE_MEMBERS),
-      isAllowed(api, { get: USAGE_PATH }),
-      kill !== undefined && isAllowed(api, 'everything'),
+      isAllowed(api, { verb: 'get', path: USAGE_PATH }),
+      kill !== undefined && isAllowed(api, EVERYTHING),
     ]);
     return { user, members: mayWatch, usage, kill: mayKill };
   });
@@ -75,7 +69,7 @@ export function routes(
     await demandMembers(session);
     const state = (await members?.backup()) ?? null;
     // The reason of a failed proof can name any object.
-    if (state === null || state.isProven || (await isAllowed(session.api, 'everything'))) return state;
+    if (state === null || state.isProven || (await isAllowed(session.api, EVERYTHING))) return state;
     const problems = state.problems.length === 0 ? [] : ['It has problems, which an administrator can see.'];
     return { ...state, lines: state.lines.slice(0, 1), problems };
   });
@@ -93,11 +87,7 @@ export function routes(
   });
 
   app.post<{ Params: { name: string } }>('/api/members/:name/kill', async (request) => {
-    await demand(
-      sessionOf(request).api,
-      'everything',
-      'kill an instance: that requires all permissions in the cluster',
-    );
+    await demand(sessionOf(request).api, EVERYTHING, 'kill an instance: that requires all permissions in the cluster');
     if (kill?.(request.params.name) !== true) throw new StatusError(404, 'no process of this instance runs here');
     return {};
   });
@@ -122,7 +112,6 @@ export function routes(
   });
 
   objectRoutes(app, sessionOf);
-  deletedRoutes(app, sessionOf);
 }
 
 type ObjectQuery = { Querystring: Readonly<Record<string, string | undefined>> };
@@ -144,6 +133,7 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
       apiVersion,
       name: metadata.name,
       namespace: path.namespace,
+      uid: metadata.uid ?? '',
       resourceVersion: metadata.resourceVersion ?? '',
       yaml: yamlOf(reveals(request) ? object : masked(object)),
       isSecret: isSecret(object),
@@ -154,9 +144,11 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
   });
 
   app.get<ObjectQuery>('/api/history', async (request): Promise<History> => {
-    return historyOf(sessionOf(request).api, objectPath(request.query['path']), request.query['from'], {
-      reveals: reveals(request),
-    });
+    const { api } = sessionOf(request);
+    const path = objectPath(request.query['path']);
+    const { group, resource, namespace, name } = path;
+    const history = await historyOf(api, path, request.query['from'], { reveals: reveals(request) });
+    return { ...history, mayRevert: await isAllowed(api, { verb: 'update', group, resource, namespace, name }) };
   });
 
   app.get<ObjectQuery>('/api/diff', async (request): Promise<readonly DiffLine[]> => {
@@ -165,49 +157,12 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
     const path = objectPath(request.query['path']);
     await currentObject(api, path); // only users that may get the object can read its history
     const [before, after] = await Promise.all([versionAt(api, path, older), versionAt(api, path, newer)]);
-    const [old, now] = reveals(request) ? [before, after] : [masked(before), masked(after, before)];
-    return lineDiff(comparable(old, status !== undefined), comparable(now, status !== undefined));
-  });
-
-  app.get<ObjectQuery>('/api/revert', async (request): Promise<Reversion> => {
-    const { path, version } = request.query;
-    const {
-      current,
-      wanted,
-      notes,
-      isWithheld = false,
-    } = await planUpdate(sessionOf(request).api, objectPath(path), version);
-    const [now, next] = reveals(request) ? [current, wanted] : [masked(current), masked(wanted, current)];
-    const lines = lineDiff(comparable(now, false), comparable(next, false));
-    return { lines, notes, isWithheld, seen: current.metadata.resourceVersion ?? '' };
-  });
-
-  app.post('/api/restore', async (request) => {
-    const { path, version, seen } = (request.body ?? {}) as Readonly<Record<string, unknown>>;
-    return { resourceVersion: await restore(sessionOf(request).api, objectPath(path), version, seen) };
-  });
-}
-
-function deletedRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest) => Session): void {
-  app.get<ObjectQuery>('/api/deleted', async (request): Promise<DeletedObjects> => {
-    const { namespace = '', since } = request.query;
-    return (await askPast(sessionOf(request).api, 'deleted', { namespace, since })) as DeletedObjects;
-  });
-
-  app.post('/api/undelete', async (request): Promise<Undeletion> => {
-    const body = (request.body ?? {}) as Readonly<Record<string, unknown>>;
-    const text = (field: string): string | undefined => (body[field] === undefined ? undefined : String(body[field]));
-    const parameters = {
-      ...Object.fromEntries(['group', 'resource', 'namespace', 'name', 'at'].map((field) => [field, text(field)])),
-      dryRun: body['dryRun'] === true ? 'All' : undefined,
-      skipExisting: body['skipExisting'] === true ? 'true' : undefined,
-    };
-    return undeleteWithNotes(servedPast(sessionOf(request).api), parameters);
+    return diffOf(before, after, { reveals: reveals(request), withStatus: status !== undefined });
   });
 }
 
 /** Checks that the user has a right. Errors: StatusError 403. */
-async function demand(api: KubeClient, right: Right, what: string): Promise<void> {
+async function demand(api: KubeClient, right: Parameters<typeof isAllowed>[1], what: string): Promise<void> {
   if (!(await isAllowed(api, right))) throw new StatusError(403, `you may not ${what}`);
 }
 
@@ -237,21 +192,6 @@ function kindsOf(session: Session): Promise<readonly Kind[]> {
     all.catch(() => delete session.kinds);
   }
   return session.kinds.all;
-}
-
-/** Formats an object as kubectl does, without managedFields. The history shows that information. */
-function yamlOf({ metadata: { managedFields: _, ...metadata }, apiVersion, kind, ...rest }: StoredObject): string {
-  // YAML 1.1 quotes words such as `on` and `no`, which Kubernetes reads as booleans.
-  return stringify(
-    { apiVersion, kind, metadata, ...rest },
-    { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false },
-  );
-}
-
-/** Returns the YAML without the fields that change in every version, and without the status unless it is requested. */
-function comparable({ metadata, status, ...rest }: StoredObject, withStatus: boolean): string {
-  const { resourceVersion: _, generation: __, ...kept } = metadata;
-  return yamlOf({ metadata: kept, ...rest, ...(withStatus && { status }) });
 }
 
 function ownersOf({ metadata }: StoredObject, namespace: string, kinds: readonly Kind[]): ObjectView['owners'] {

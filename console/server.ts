@@ -5,10 +5,12 @@ import type { ApiServers, Identity } from '../kube-client/access.ts';
 import { StatusError } from '../kube-client/status-error.ts';
 import { type Asset, readAssets } from './assets.ts';
 import { userName } from './cluster/access.ts';
+import type { ClusterArchive } from './cluster/archive.ts';
 import { foreignRequest, SECURITY_HEADERS } from './guard.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
+import { pastRoutes } from './past-routes.ts';
 import { type Capabilities, routes } from './routes.ts';
-import { type Credentials, type Session, Sessions } from './sessions.ts';
+import { type Credentials, type KeptSession, type Session, Sessions } from './sessions.ts';
 import { type ObserveBackup, StoreMembers } from './store/members.ts';
 
 export interface ConsoleOptions {
@@ -20,8 +22,12 @@ export interface ConsoleOptions {
   /** The connection to the store. If undefined, members are not shown. */
   readonly store?: KvClientOptions;
   readonly observeBackup?: ObserveBackup;
+  /** Has the past of a cluster whose API server has none. */
+  readonly archive?: ClusterArchive;
   /** Kills the named instance and reports whether it exists. If undefined, the page does not offer this action. */
   readonly kill?: (name: string) => boolean;
+  /** Lets the sessions of links outlast the process: those of the last one, and the function that stores them. */
+  readonly kept?: { readonly sessions: readonly KeptSession[]; save(sessions: readonly KeptSession[]): Promise<void> };
   /** Called with the next sign-in link after one was used. */
   readonly onSignIn?: (user: string, nextLink: string) => void;
 }
@@ -36,6 +42,7 @@ export interface RunningConsole {
 /** Starts the console's server. Errors: listen errors, such as EADDRINUSE. */
 export async function startConsole(options: ConsoleOptions): Promise<RunningConsole> {
   const sessions = new Sessions(options.apiServers);
+  sessions.resume(options.kept?.sessions ?? [], options.identity);
   const members = options.store === undefined ? undefined : new StoreMembers(options.store, options.observeBackup);
   const app = fastify({
     bodyLimit: CONSOLE_LIMITS.maxBodyBytes,
@@ -57,6 +64,7 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
       ...(members !== undefined && { members }),
       ...(options.kill !== undefined && { kill: options.kill }),
     } satisfies Capabilities);
+    pastRoutes(app, (request) => sessionOf(sessions, request), options.archive);
     const url = await app.listen({ host: '127.0.0.1', port: options.port });
     const linkOf = (): string => `${url}/#sign-in=${sessions.code}`;
     return {
@@ -64,7 +72,7 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
       get link() {
         return linkOf();
       },
-      close,
+      close: () => (options.kept?.save(sessions.kept()) ?? Promise.resolve()).finally(close),
     };
   } catch (error) {
     await close();
@@ -117,7 +125,7 @@ const USED_LINK = 'this link was used already, or belongs to another console';
 /**
  * Registers sign-in. The link's code signs in as the console's own user; a bearer token signs in as any cluster user.
  */
-function signIn(app: FastifyInstance, sessions: Sessions, { identity, onSignIn }: ConsoleOptions): void {
+function signIn(app: FastifyInstance, sessions: Sessions, { identity, kept, onSignIn }: ConsoleOptions): void {
   app.post('/api/sign-in', { bodyLimit: CONSOLE_LIMITS.maxSignInBytes }, async (request, reply) => {
     const { code, token } = (request.body ?? {}) as { readonly code?: unknown; readonly token?: unknown };
     const isToken = typeof token === 'string';
@@ -135,13 +143,17 @@ function signIn(app: FastifyInstance, sessions: Sessions, { identity, onSignIn }
       api.close();
       throw new StatusError(401, USED_LINK);
     }
-    const { cookie, key } = sessions.open(user, api);
+    // A browser has one cookie, and so one session.
+    sessions.end(credentialsOf(request));
+    const { cookie, key } = sessions.open(user, api, { isOfLink: isCode });
+    await kept?.save(sessions.kept());
     if (isCode) onSignIn?.(user, `http://${request.headers.host}/#sign-in=${sessions.code}`);
     setCookie(request, reply, cookie, CONSOLE_LIMITS.sessionIdleMs / 1000);
     return { key };
   });
   app.post('/api/sign-out', async (request, reply) => {
     sessions.end(credentialsOf(request));
+    await kept?.save(sessions.kept());
     setCookie(request, reply, '', 0);
     return {};
   });

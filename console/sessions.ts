@@ -7,6 +7,8 @@ import { CONSOLE_LIMITS } from './limits.ts';
 
 /** A browser that is signed in as a user of the cluster. */
 export interface Session {
+  /** The digest of its credentials. */
+  readonly id: string;
   readonly user: string;
   readonly api: KubeClient;
   /** When an API server last confirmed that the user may see the members of the store. */
@@ -26,19 +28,24 @@ export interface Credentials {
   readonly key: string;
 }
 
-/** Holds the sign-in link's code and the active sessions, in memory only. */
+/** A session that a link has opened. It has no credentials, so it may be stored. */
+export interface KeptSession {
+  readonly id: string;
+  readonly user: string;
+  readonly usedMs: number;
+}
+
+/** Holds the sign-in link's code and the active sessions. */
 export class Sessions {
   readonly #servers: ApiServers;
-  readonly #now: () => number;
   /**
    * Sessions by credential digest, so that lookup time reveals nothing about credentials. The longest idle is first.
    */
-  readonly #sessions = new Map<string, { readonly session: Session; usedMs: number }>();
+  readonly #sessions = new Map<string, { readonly session: Session; readonly isOfLink: boolean; usedMs: number }>();
   #code = secret();
 
-  constructor(servers: ApiServers, now: () => number = Date.now) {
+  constructor(servers: ApiServers) {
     this.#servers = servers;
-    this.#now = now;
   }
 
   /** The code in the next sign-in link. */
@@ -63,11 +70,25 @@ export class Sessions {
     return new KubeClient(this.#servers, identity, { retries: 0 });
   }
 
-  open(user: string, api: KubeClient): Credentials {
+  open(user: string, api: KubeClient, { isOfLink }: { readonly isOfLink: boolean }): Credentials {
     const credentials = { cookie: secret(), key: secret() };
     this.#dropIdle(CONSOLE_LIMITS.maxSessions - 1);
-    this.#sessions.set(idOf(credentials), { session: { user, api }, usedMs: this.#now() });
+    const id = idOf(credentials);
+    this.#sessions.set(id, { session: { id, user, api }, isOfLink, usedMs: Date.now() });
     return credentials;
+  }
+
+  /** Returns the sessions that links have opened. */
+  kept(): readonly KeptSession[] {
+    return [...this.#sessions.values()]
+      .filter(({ isOfLink }) => isOfLink)
+      .map(({ session: { id, user }, usedMs }) => ({ id, user, usedMs }));
+  }
+
+  /** Continues the sessions of an earlier process, whose links had this identity. */
+  resume(kept: readonly KeptSession[], identity: Identity): void {
+    for (const { id, user, usedMs } of kept)
+      this.#sessions.set(id, { session: { id, user, api: this.clientOf(identity) }, isOfLink: true, usedMs });
   }
 
   find(credentials: Credentials): Session | undefined {
@@ -75,7 +96,7 @@ export class Sessions {
     const id = idOf(credentials);
     const found = this.#sessions.get(id);
     if (found === undefined) return undefined;
-    found.usedMs = this.#now();
+    found.usedMs = Date.now();
     this.#sessions.delete(id);
     this.#sessions.set(id, found);
     return found.session;
@@ -93,7 +114,7 @@ export class Sessions {
   }
 
   #dropIdle(kept: number): void {
-    const beforeMs = this.#now() - CONSOLE_LIMITS.sessionIdleMs;
+    const beforeMs = Date.now() - CONSOLE_LIMITS.sessionIdleMs;
     for (const [id, { session, usedMs }] of this.#sessions) {
       if (this.#sessions.size <= kept && usedMs >= beforeMs) return;
       session.api.close();

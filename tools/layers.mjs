@@ -60,7 +60,7 @@ const MAY_IMPORT = {
   apiserver: ['base', 'io', 'proto', 'net', 'pki', 'etcd-client'],
   workloads: ['base', 'io', 'pki', 'apiserver'],
   'kube-client': ['base', 'io', 'net', 'pki', 'proto', 'etcd-client', 'apiserver'],
-  console: ['base', 'io', 'net', 'proto', 'etcd-client', 'kube-client', 'history', 'console/page'],
+  console: ['base', 'io', 'net', 'proto', 'etcd-client', 'apiserver', 'kube-client', 'history', 'console/page'],
   'console/page': [],
   config: [...CORE, 'kube-client'],
   'fault-injection': ['base', 'io', 'proto', 'etcd-client', 'member', 'rpc', 'apiserver'],

@@ -50,7 +50,7 @@ export const UP_SETTINGS = settingsSection(
     console: machine({ type: 'switch', help: 'serve the console, a web page on 127.0.0.1', default: 'true' }),
     'console-port': machine({
       ...PORT,
-      help: 'console port; 0 picks a free one',
+      help: 'console port; 0 picks a free one, and keeps it at the next start',
       derived: `${CONSOLE_PORT}, a free one with --port 0`,
     }),
     'allow-faults': machine({

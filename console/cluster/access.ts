@@ -1,25 +1,15 @@
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
+import { isAllowed, type ResourceRight } from '../../kube-client/permission.ts';
 
-/** The target of a permission: one path of the API server, or everything. */
-export type Right = { readonly get: string } | 'everything';
-
-/**
- * Reports whether the user has a right, for actions that the console performs without an API server.
- * Errors: StatusError.
- */
-export async function isAllowed(api: KubeClient, right: Right): Promise<boolean> {
-  const spec =
-    right === 'everything'
-      ? { resourceAttributes: { verb: '*', group: '*', version: '*', resource: '*' } }
-      : { nonResourceAttributes: { verb: 'get', path: right.get } };
-  const answer = await api.send({
-    method: 'POST',
-    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-    body: { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec },
-    repeatable: true,
-  });
-  const { status } = successOf(answer) as { readonly status?: { readonly allowed?: boolean } };
-  return status?.allowed === true;
+/** Returns `isAllowed` for the time of one request, in which it asks about each right once. */
+export function rightsOf(api: KubeClient): (right: ResourceRight) => Promise<boolean> {
+  const known = new Map<string, Promise<boolean>>();
+  return (right) => {
+    const id = JSON.stringify(right);
+    const allowed = known.get(id) ?? isAllowed(api, right);
+    known.set(id, allowed);
+    return allowed;
+  };
 }
 
 /** Returns the user's name in the cluster. Errors: StatusError 401 if the user is not authenticated. */

@@ -1,6 +1,8 @@
-import { type KubeClient, type ListMetadata, successOf, truncationOf } from '../../kube-client/client.ts';
+import type { KubeClient } from '../../kube-client/client.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { EventLine } from '../page/contract.ts';
+import { readPages } from './pages.ts';
 
 /** The parts of a core/v1 Event that are shown. */
 interface CoreEvent {
@@ -31,26 +33,30 @@ export interface Events {
  */
 export async function readEvents(api: KubeClient, namespace: string, uid?: string): Promise<Events> {
   const scope = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
-  const query = new URLSearchParams({ limit: String(CONSOLE_LIMITS.maxEvents) });
-  if (uid !== undefined) query.set('fieldSelector', `involvedObject.uid=${uid}`);
-  const answer = await api.send({ path: `/api/v1${scope}/events?${query}` });
+  const query = uid === undefined ? '' : `?${new URLSearchParams({ fieldSelector: `involvedObject.uid=${uid}` })}`;
+  const { items, truncated } = await readPages(api, `/api/v1${scope}/events${query}`, {
+    budget: { leftBytes: CONSOLE_LIMITS.eventBytes },
+    keep: ({ items: events }: { readonly items?: readonly CoreEvent[] }) =>
+      (events ?? []).map((event) => ({
+        about: event.involvedObject?.uid ?? '',
+        written: Number(event.metadata.resourceVersion ?? 0),
+        line: lineOf(event),
+      })),
+  }).catch((error: unknown) => {
+    if (error instanceof StatusError && error.status === 403) return { items: [], truncated: undefined };
+    throw error;
+  });
   const found = new Map<string, EventLine[]>();
-  if (answer.status === 403) return { byObject: found };
-  const list = successOf(answer) as { readonly metadata?: ListMetadata; readonly items?: readonly CoreEvent[] };
   // Events within the same second are ordered by when they were written.
-  const written = ({ metadata }: CoreEvent): number => Number(metadata.resourceVersion ?? 0);
-  const items = [...(list.items ?? [])];
-  for (const event of items.sort((a, b) => written(b) - written(a))) {
-    const about = event.involvedObject?.uid ?? '';
+  for (const { about, line } of items.toSorted((a, b) => b.written - a.written)) {
     const lines = found.get(about);
-    if (lines === undefined) found.set(about, [lineOf(event)]);
-    else lines.push(lineOf(event));
+    if (lines === undefined) found.set(about, [line]);
+    else lines.push(line);
   }
   for (const [about, lines] of found) {
     lines.sort((a, b) => (a.lastSeen < b.lastSeen ? 1 : a.lastSeen > b.lastSeen ? -1 : 0));
     found.set(about, lines.slice(0, CONSOLE_LIMITS.maxEventsOfObject));
   }
-  const truncated = truncationOf(list.metadata, items.length);
   return { byObject: found, ...(truncated !== undefined && { truncated }) };
 }
 

@@ -52,7 +52,7 @@ export async function historyOf(
   path: ObjectPath,
   from: string | undefined,
   { reveals = false } = {},
-): Promise<History> {
+): Promise<Omit<History, 'mayRevert'>> {
   const current = await currentObject(api, path);
   let object = from === undefined ? current : await versionAt(api, path, from);
   const versions: Version[] = [];

@@ -6,6 +6,8 @@ export interface ObjectPath {
   readonly path: string;
   /** The path of the object's collection. */
   readonly collection: string;
+  readonly group: string;
+  readonly resource: string;
   readonly namespace: string;
   /** The decoded name. In the path it may be percent-encoded. */
   readonly name: string;
@@ -15,16 +17,16 @@ const WORD = '[A-Za-z0-9][A-Za-z0-9.:_-]*';
 /** Matches a name encoded by encodeURIComponent. Roles may have names such as `system:node` or `read and write`. */
 const NAME = "(?:[A-Za-z0-9.:_~!*'()-]|%[0-9A-F]{2})+";
 const PATH = new RegExp(
-  `^(?<collection>/(?:api/${WORD}|apis/${WORD}/${WORD})(?:/namespaces/(?<namespace>${WORD}))?/${WORD})/(?<name>${NAME})$`,
+  `^(?<collection>/(?:api/${WORD}|apis/(?<group>${WORD})/${WORD})(?:/namespaces/(?<namespace>${WORD}))?/(?<resource>${WORD}))/(?<name>${NAME})$`,
 );
 
 /** Parses a path sent by the browser. Errors: StatusError 400 unless it is the path of a single object. */
 export function objectPath(text: unknown): ObjectPath {
   const found = typeof text === 'string' && text.length < 1_000 ? PATH.exec(text) : null;
-  const { collection = '', namespace = '', name: encoded = '' } = found?.groups ?? {};
+  const { collection = '', group = '', resource = '', namespace = '', name: encoded = '' } = found?.groups ?? {};
   const name = decoded(encoded);
   if (typeof text !== 'string' || !isName(name)) throw new StatusError(400, 'this is not the path of an object');
-  return { path: text, collection, namespace, name };
+  return { path: text, collection, group, resource, namespace, name };
 }
 
 function decoded(text: string): string {

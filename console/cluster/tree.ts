@@ -1,14 +1,14 @@
-import { type KubeClient, type ListMetadata, truncationOf } from '../../kube-client/client.ts';
+import type { KubeClient } from '../../kube-client/client.ts';
 import { type Kind, listPath } from '../../kube-client/kinds.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { EventLine, ObjectTree, TreeNode } from '../page/contract.ts';
 import { readEvents } from './events.ts';
+import { readPages } from './pages.ts';
 
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 interface Table {
-  readonly metadata?: ListMetadata;
   readonly columnDefinitions?: readonly { readonly name: string; readonly priority?: number }[];
   readonly rows?: readonly { readonly cells: readonly unknown[]; readonly object: { readonly metadata: Metadata } }[];
 }
@@ -39,35 +39,44 @@ const ALL = '*';
 export async function objectTree(api: KubeClient, kinds: readonly Kind[], asked: string): Promise<ObjectTree> {
   const wanted = kinds.filter(({ namespaced }) => namespaced === (asked !== ''));
   const namespace = asked === ALL ? '' : asked;
+  if (namespace !== '' && (await isMissing(api, namespace)))
+    return { isMissing: true, roots: [], forbidden: [], truncated: [], failed: [] };
   const events = await readEvents(api, namespace);
-  const found: Found[] = [];
+  const found: (readonly Found[])[] = [];
+  const budget = { leftBytes: CONSOLE_LIMITS.treeBytes };
   const forbidden: string[] = [];
   const truncated: ObjectTree['truncated'][number][] =
     events.truncated === undefined ? [] : [{ resource: 'events', ...events.truncated }];
   const failed: ObjectTree['failed'][number][] = [];
   await inParallel(wanted, CONSOLE_LIMITS.parallelLists, async (kind) => {
-    const path = `${listPath(kind, namespace)}?limit=${CONSOLE_LIMITS.maxObjects}`;
     const { resource } = kind;
-    const table = await api.get(path, TABLE).catch((error: unknown) => {
+    const keep = (table: Table): readonly Found[] => objectsOf(kind, table, events.byObject);
+    const options = { accept: TABLE, budget, keep };
+    const listed = await readPages(api, listPath(kind, namespace), options).catch((error: unknown) => {
       if (!(error instanceof StatusError) || error.status === 401) throw error;
       if (error.status === 403) forbidden.push(resource);
       // A 404 means that the definition was deleted after the kinds were read.
       else if (error.status !== 404) failed.push({ resource, why: error.message });
     });
-    if (table === undefined) return;
-    const { metadata, rows = [] } = table as Table;
-    const missing = truncationOf(metadata, rows.length);
-    if (missing !== undefined) truncated.push({ resource, ...missing });
-    found.push(...objectsOf(kind, table as Table, events.byObject));
+    if (listed === undefined) return;
+    if (listed.truncated !== undefined) truncated.push({ resource, ...listed.truncated });
+    found.push(listed.items);
   });
   const byResource = (a: { readonly resource: string }, b: { readonly resource: string }): number =>
     a.resource < b.resource ? -1 : 1;
   return {
-    roots: treesOf(found),
+    isMissing: false,
+    roots: treesOf(found.flat()),
     forbidden: forbidden.sort(),
     truncated: truncated.sort(byResource),
     failed: failed.sort(byResource),
   };
+}
+
+/** Reports whether a namespace is known not to exist. A list in such a namespace succeeds, and is empty. */
+async function isMissing(api: KubeClient, namespace: string): Promise<boolean> {
+  if (!/^[a-z0-9-]+$/.test(namespace)) return true;
+  return (await api.send({ path: `/api/v1/namespaces/${namespace}` })).status === 404;
 }
 
 function objectsOf(
@@ -127,7 +136,7 @@ export function treesOf(found: readonly Found[]): readonly TreeNode[] {
   for (const each of found) {
     const parent = isInCircle(each, byUid, parentOf) ? undefined : parentOf(each);
     if (parent === undefined) roots.push(each);
-    else below.set(parent, [...(below.get(parent) ?? []), each]);
+    else if (below.get(parent)?.push(each) === undefined) below.set(parent, [each]);
   }
   const build = (each: Found): TreeNode => ({ ...each.node, owned: sorted(below.get(each.node.uid) ?? []).map(build) });
   return sorted(roots).map(build);

@@ -3,6 +3,10 @@ import type { Failure } from './contract.ts';
 /** The storage key of the credential that only pages on this port can read. The cookie is the other credential. */
 const KEY = 'console-key';
 
+/** The key of the session whose user this tab names. With the cookie of a later sign-in, the server rejects it. */
+let key = '';
+let reads = new AbortController();
+
 /** A failed request, with its HTTP status. The status is 0 if the server did not respond. */
 export class RequestError extends Error {
   readonly status: number;
@@ -12,53 +16,54 @@ export class RequestError extends Error {
   }
 }
 
-async function request<T>(method: 'GET' | 'POST', path: string, body?: unknown): Promise<T> {
-  const headers = {
-    'x-console-key': localStorage.getItem(KEY) ?? '',
-    ...(body !== undefined && { 'content-type': 'application/json' }),
-  };
-  const response = await fetch(path, {
-    method,
-    headers,
-    ...(body !== undefined && { body: JSON.stringify(body) }),
-  }).catch(() => {
+async function request<T>(path: string, init: RequestInit): Promise<T> {
+  const used = key;
+  const headers = { ...init.headers, 'x-console-key': used };
+  const response = await fetch(path, { ...init, headers }).catch(() => undefined);
+  const answer: unknown = await response?.json().catch(() => undefined);
+  if (init.signal?.aborted) return new Promise(() => {});
+  if (response === undefined || answer === undefined)
     throw new RequestError(0, 'The console does not answer. Is `keelson` still running?');
-  });
-  const answer = (await response.json().catch(() => ({}))) as T | Failure;
   if (response.ok) return answer as T;
-  throw new RequestError(response.status, (answer as Failure).message ?? response.statusText);
+  if (response.status === 401 && used === key) dispatchEvent(new Event('signed-out'));
+  throw new RequestError(response.status, (answer as Failure).message);
 }
 
 /** Reads from the console's server. Errors: RequestError. */
 export function get<T>(path: string, query: Readonly<Record<string, string>> = {}): Promise<T> {
   const text = new URLSearchParams(query).toString();
-  return request('GET', text === '' ? path : `${path}?${text}`);
+  return request(text === '' ? path : `${path}?${text}`, { signal: reads.signal });
+}
+
+/** Abandons the pending reads. They never settle, so a view that is gone cannot change the page. */
+export function cancelReads(): void {
+  reads.abort();
+  reads = new AbortController();
 }
 
 /** Sends a POST request to the console's server. Errors: RequestError. */
 export function post<T>(path: string, body: unknown = {}): Promise<T> {
-  return request('POST', path, body);
+  return request(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+}
+
+/** Makes this tab use the browser's latest session, and reports whether there is one. */
+export function adoptSession(): boolean {
+  key = localStorage.getItem(KEY) ?? '';
+  return key !== '';
 }
 
 /** Signs this browser in with the code of a link or with a bearer token. Errors: RequestError. */
 export async function signIn(proof: { readonly code: string } | { readonly token: string }): Promise<void> {
-  const { key } = await post<{ readonly key: string }>('/api/sign-in', proof);
-  localStorage.setItem(KEY, key);
+  adoptSession(); // the server ends the session that this one replaces
+  localStorage.setItem(KEY, (await post<{ readonly key: string }>('/api/sign-in', proof)).key);
 }
 
 export async function signOut(): Promise<void> {
   await post('/api/sign-out');
-  forgetSession();
+  localStorage.removeItem(KEY);
 }
 
 /** Reports whether the error means that this browser has no session. */
 export const isSignedOut = (error: unknown): boolean => error instanceof RequestError && error.status === 401;
 
 export const isNotFound = (error: unknown): boolean => error instanceof RequestError && error.status === 404;
-
-/** Deletes this browser's credentials and reports whether it had any. */
-export function forgetSession(): boolean {
-  const had = localStorage.getItem(KEY) !== null;
-  localStorage.removeItem(KEY);
-  return had;
-}

@@ -102,6 +102,8 @@ export interface TreeNode {
 }
 
 export interface ObjectTree {
+  /** Whether the namespace is known not to exist. */
+  readonly isMissing: boolean;
   readonly roots: readonly TreeNode[];
   /** Resources that the user may not list. */
   readonly forbidden: readonly string[];
@@ -116,6 +118,7 @@ export interface ObjectView {
   readonly apiVersion: string;
   readonly name: string;
   readonly namespace: string;
+  readonly uid: string;
   readonly resourceVersion: string;
   readonly yaml: string;
   /** Whether the object is a Secret. Its values are masked unless the request has `reveal=true`. */
@@ -164,6 +167,8 @@ export interface History {
    * versions. `more`: older versions can be requested.
    */
   readonly end: 'created' | 'compacted' | 'more';
+  /** Whether the user may update the object. */
+  readonly mayRevert: boolean;
 }
 
 export interface DiffLine {
@@ -171,13 +176,19 @@ export interface DiffLine {
   readonly text: string;
 }
 
-/** What a revert to a version would change in the object's version `seen`. */
+/** Names a version to return to, or a single change to reverse. */
+export type RevertTarget =
+  | { readonly path: string; readonly version: string; readonly reveal?: 'true' }
+  | (Omit<PastName, 'kind'> & { readonly revision: number });
+
+/** What a revert would change. */
 export interface Reversion {
   readonly lines: readonly DiffLine[];
   readonly notes: readonly string[];
   /** Whether the change must not or cannot be reverted. The notes say why. */
   readonly isWithheld: boolean;
-  readonly seen: string;
+  /** Confirms this plan, once. Absent if it writes nothing. */
+  readonly offer?: string;
 }
 
 export interface Failure {
@@ -200,8 +211,27 @@ export interface PastPoint {
 
 export interface DeletedObjects {
   /** Newest first. */
-  readonly objects: readonly (PastName & { readonly deleted: PastPoint })[];
+  readonly objects: readonly (PastName & { readonly deleted: PastPoint; readonly mayUndelete: boolean })[];
   readonly notes: readonly string[];
+}
+
+/** One write of an object. */
+export interface PastChange extends PastName {
+  readonly path: string;
+  readonly point: PastPoint;
+  readonly event: 'created' | 'changed' | 'terminating' | 'deleted';
+  readonly version: Version;
+  readonly lines: readonly DiffLine[];
+  /** The action that reverses it, if the user may perform that. */
+  readonly action?: 'revert' | 'undelete';
+}
+
+export interface Changes {
+  /** Newest first. */
+  readonly changes: readonly PastChange[];
+  readonly notes: readonly string[];
+  /** The `until` of the next request, if the period has older changes. */
+  readonly older?: number;
 }
 
 /** The result of an undelete or of its dry run. */
@@ -214,5 +244,5 @@ export interface Undeletion {
     readonly notes: readonly string[];
   })[];
   /** What to do about conflicts. */
-  readonly notes?: readonly string[];
+  readonly notes: readonly string[];
 }

@@ -25,6 +25,20 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return element;
 }
 
+export const button = (text: string, onclick: () => void, properties: Properties = {}): HTMLButtonElement =>
+  h('button', { type: 'button', onclick, ...properties }, text);
+
+/** Returns an input with its label. */
+export const field = (label: string, input: HTMLElement): HTMLElement =>
+  h('span', { class: 'field' }, h('label', { for: input.id }, label), input);
+
+export const filterInput = (value: string): HTMLInputElement =>
+  h('input', { id: 'filter', type: 'search', placeholder: 'name or kind', autocomplete: 'off', value });
+
+/** Renders a note of the server as a sentence. */
+export const hint = (note: string): HTMLElement =>
+  h('p', { class: 'hint' }, `${note.charAt(0).toUpperCase()}${note.slice(1)}.`);
+
 /** Returns a colored dot. The text beside it must carry the same meaning. */
 export const dot = (mark: 'good' | 'warn' | 'bad'): HTMLElement =>
   h('span', { class: `dot ${mark}`, 'aria-hidden': 'true' });

@@ -1,27 +1,22 @@
-import { get, post } from './api.ts';
-import type { Change, DiffLine, History, ObjectView, Reversion, Version } from './contract.ts';
-import { h, update } from './dom.ts';
-import { failure, notice } from './notice.ts';
+import { get } from './api.ts';
+import type { DiffLine, History, ObjectView, Version } from './contract.ts';
+import { diffElement, fieldLines, writersText } from './diff.ts';
+import { button, h, update } from './dom.ts';
+import { failure } from './notice.ts';
+import { offerRevert } from './revert.ts';
 import { age, clock, plural } from './text.ts';
 
 /** The comparison that is shown for the chosen version. */
 type Against = 'before' | 'now' | 'yaml';
 
-/** Creates the panel that lists an object's versions and shows the selected one beside them. */
-export function historyPanel(path: string): {
-  readonly element: HTMLElement;
-  /** The query of requests for this object. It is replaced when a Secret's values are shown or hidden. */
-  readonly query: Readonly<Record<string, string>>;
-  update(object: ObjectView): Promise<void>;
-  gone(): void;
-} {
-  return new HistoryPanel(path);
-}
+/** The query of the requests for an object. With `reveal`, their responses have a Secret's values. */
+type Query = { readonly path: string; readonly reveal?: 'true' };
 
-class HistoryPanel {
+/** Lists an object's versions, and shows the selected one beside them. */
+export class HistoryPanel {
   readonly element: HTMLElement;
-  query: Readonly<Record<string, string>>;
-  readonly #path: string;
+  readonly query: Query;
+  readonly #reverted: () => void;
   readonly #list = h('div', { class: 'versions' });
   readonly #shown = h('div', { class: 'shown' });
   #current: ObjectView | undefined;
@@ -32,25 +27,29 @@ class HistoryPanel {
   #against: Against = 'before';
   #withStatus = false;
   #isGone = false;
+  #mayRevert = false;
 
-  constructor(path: string) {
-    this.#path = path;
-    this.query = { path };
+  constructor(query: Query, reverted: () => void) {
+    this.query = query;
+    this.#reverted = reverted;
     this.element = h('div', { class: 'history' }, this.#list, this.#shown);
+  }
+
+  get reveals(): boolean {
+    return this.query.reveal !== undefined;
   }
 
   /** Reads the newest versions when the object has changed. */
   async update(object: ObjectView): Promise<void> {
-    if (this.#current?.resourceVersion === object.resourceVersion && !this.#isGone) {
-      this.#draw(); // keep showing the stale versions
+    if (this.#current?.resourceVersion === object.resourceVersion && this.#versions.length > 0 && !this.#isGone) {
+      this.#draw(); // updates the ages
       return;
     }
     this.#current = object;
     this.#isGone = false;
     if (this.#chosen === undefined) this.#show(object.yaml);
-    const { query } = this;
-    const { versions, end } = await get<History>('/api/history', query);
-    if (query !== this.query) return;
+    const { versions, end, mayRevert } = await get<History>('/api/history', this.query);
+    this.#mayRevert = mayRevert;
     const known = this.#versions.findIndex(
       ({ resourceVersion }) => resourceVersion === versions.at(-1)?.resourceVersion,
     );
@@ -65,8 +64,9 @@ class HistoryPanel {
   gone(): void {
     if (this.#isGone || this.#current === undefined) return;
     this.#isGone = true;
-    this.#draw();
-    if (this.#chosen === undefined) this.#show(this.#current.yaml);
+    this.#chosen = undefined;
+    update(this.#list);
+    this.#show(this.#current.yaml);
   }
 
   get #newest(): string {
@@ -91,28 +91,20 @@ class HistoryPanel {
       this.#withStatus = !this.#withStatus;
       this.#draw();
     };
+    const toggleText = this.#withStatus ? 'Hide status updates' : `Show ${plural(hidden, 'status update')}`;
+    const older = (): void => void this.#readOlder().catch(failure);
     update(
       this.#list,
       h('h2', {}, 'History'),
       h('ol', {}, this.#item(undefined), ...shown.map((version) => this.#item(version))),
-      (hidden > 0 || this.#withStatus) &&
-        h(
-          'button',
-          { key: 'status', type: 'button', class: 'quiet', onclick: toggle },
-          this.#withStatus ? 'Hide status updates' : `Show ${plural(hidden, 'status update')}`,
-        ),
-      this.#end === 'more' &&
-        h(
-          'button',
-          { key: 'older', type: 'button', class: 'quiet', onclick: () => void this.#readOlder().catch(failure) },
-          'Show older versions',
-        ),
+      h(
+        'div',
+        { class: 'links' },
+        (hidden > 0 || this.#withStatus) && button(toggleText, toggle, { key: 'status', class: 'quiet' }),
+        this.#end === 'more' && button('Show older versions', older, { key: 'older', class: 'quiet' }),
+      ),
       this.#end === 'compacted' &&
-        h(
-          'p',
-          { key: 'end', class: 'hint' },
-          'Older versions have been compacted. By default the store keeps them for a few minutes.',
-        ),
+        h('p', { class: 'hint' }, 'Older versions have been compacted. “Its changes” also reads the archive.'),
     );
   }
 
@@ -135,9 +127,9 @@ class HistoryPanel {
 
   #textOf(version: Version): readonly Node[] {
     const isLast = version === this.#versions.at(-1);
-    const { writers, changes, moreChanges, resourceVersion } = version;
+    const { writers, changes, resourceVersion } = version;
     const time = writers.reduce((latest, each) => (each.time > latest ? each.time : latest), '');
-    const who = [...new Set(writers.map(({ manager }) => manager))].join(', ') || 'unknown writer';
+    const who = writersText(version) || 'unknown writer';
     const fallback =
       isLast && this.#end === 'created'
         ? 'created it'
@@ -151,10 +143,7 @@ class HistoryPanel {
         { class: 'when', title: `version ${resourceVersion}` },
         time === '' ? `version ${resourceVersion}` : `${clock(time)}, ${age(time)} ago`,
       ),
-      ...(changes.length === 0 ? [h('span', { class: 'change' }, fallback)] : changes.slice(0, 4).map(changeLine)),
-      ...(changes.length + moreChanges > 4
-        ? [h('span', { class: 'change' }, `and ${changes.length + moreChanges - 4} more`)]
-        : []),
+      ...(changes.length === 0 ? [h('span', { class: 'change' }, fallback)] : fieldLines(version)),
     ];
   }
 
@@ -193,17 +182,6 @@ class HistoryPanel {
     update(
       this.#shown,
       h('h2', {}, title),
-      this.#current?.isSecret === true &&
-        !this.#isGone &&
-        h(
-          'div',
-          { key: 'reveal', class: 'tools' },
-          h(
-            'button',
-            { type: 'button', onclick: () => void this.#toggleValues().catch(failure) },
-            'reveal' in this.query ? 'Hide values' : 'Show values',
-          ),
-        ),
       chosen !== undefined &&
         h(
           'div',
@@ -212,21 +190,11 @@ class HistoryPanel {
           !isNewest && this.#choice('now', 'Changes since'),
           this.#choice('yaml', 'YAML'),
           !isNewest &&
-            h(
-              'button',
-              { key: 'restore', type: 'button', onclick: () => void this.#askToRestore(chosen).catch(failure) },
-              'Revert to this version …',
-            ),
+            this.#mayRevert &&
+            button('Revert to this version…', () => this.#revert(chosen), { key: 'revert' }),
         ),
       typeof content === 'string' ? h('pre', { key: 'yaml', tabindex: '0' }, content) : diffElement(content),
     );
-  }
-
-  async #toggleValues(): Promise<void> {
-    const query = { path: this.#path, ...(!('reveal' in this.query) && { reveal: 'true' }) };
-    const object = await get<ObjectView>('/api/object', query);
-    [this.query, this.#current, this.#chosen, this.#versions] = [query, undefined, undefined, []];
-    await this.update(object);
   }
 
   #choice(against: Against, text: string): HTMLElement {
@@ -234,63 +202,14 @@ class HistoryPanel {
       this.#against = against;
       void this.#showChosen().catch(failure);
     };
-    return h(
-      'button',
-      { key: against, type: 'button', class: 'choice', 'aria-pressed': String(this.#against === against), onclick },
-      text,
-    );
+    return button(text, onclick, { key: against, class: 'choice', 'aria-pressed': String(this.#against === against) });
   }
 
-  async #askToRestore(version: string): Promise<void> {
-    const current = this.#current;
-    if (current === undefined) return;
-    const { lines, notes, seen, isWithheld } = await get<Reversion>('/api/revert', { ...this.query, version });
-    const hasChanges = lines.some(({ kind }) => kind === 'added' || kind === 'removed');
-    const otherwise = isWithheld ? 'This cannot be reverted here.' : 'Nothing to revert.';
-    const dialog = h('dialog', { 'aria-labelledby': 'restore-title' });
-    const restore = async (): Promise<void> => {
-      dialog.close();
-      await post('/api/restore', { path: this.#path, version, seen });
+  #revert(version: string): void {
+    const what = `${this.#current?.kind} ${this.#current?.name} to version ${version}`;
+    offerRevert(what, { ...this.query, version }, () => {
       this.#chosen = undefined;
-      await this.update(await get<ObjectView>('/api/object', this.query));
-      notice(`Reverted ${current.kind} ${current.name} to version ${version}.`);
-    };
-    dialog.append(
-      h('h2', { id: 'restore-title' }, `Revert ${current.kind} ${current.name} to version ${version}?`),
-      h('p', {}, hasChanges ? 'This updates the object as your user, with these changes:' : otherwise),
-      ...(hasChanges ? [diffElement(lines)] : []),
-      ...notes.map((note) => h('p', { class: 'hint' }, `Note: ${note}.`)),
-      h(
-        'div',
-        { class: 'tools' },
-        h('button', { type: 'button', autofocus: true, onclick: () => dialog.close() }, 'Cancel'),
-        hasChanges &&
-          h('button', { type: 'button', class: 'main', onclick: () => void restore().catch(failure) }, 'Revert'),
-      ),
-    );
-    dialog.onclose = () => dialog.remove();
-    document.body.append(dialog);
-    dialog.showModal();
+      this.#reverted();
+    });
   }
-}
-
-function changeLine({ path, before, after }: Change): HTMLElement {
-  const value = (text: string): Node => h('code', {}, text);
-  const what =
-    before === undefined
-      ? [' set to ', value(after ?? '')]
-      : after === undefined
-        ? [' removed']
-        : [' ', value(before), ' → ', value(after)];
-  return h('span', { class: 'change' }, path, ...what);
-}
-
-const MARKS = { same: ' ', added: '+', removed: '-', skipped: ' ' } as const;
-
-function diffElement(lines: readonly DiffLine[]): HTMLElement {
-  if (lines.every(({ kind }) => kind === 'skipped')) return h('p', { key: 'same' }, 'The two versions are the same.');
-  const texts = lines.map(({ kind, text }) =>
-    h('span', { class: kind }, kind === 'skipped' ? `··· ${text}` : `${MARKS[kind]} ${text}`),
-  );
-  return h('pre', { key: 'diff', class: 'diff', tabindex: '0' }, ...texts);
 }

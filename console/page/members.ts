@@ -1,7 +1,7 @@
 import { get, post } from './api.ts';
 import type { ApiServerState, BackupState, MemberState, SessionInfo, StoreState } from './contract.ts';
-import { dot, h, update } from './dom.ts';
-import { failure, notice, recovered, refreshFailure } from './notice.ts';
+import { button, dot, h, update } from './dom.ts';
+import { failure, loading, notice, recovered, refreshFailure, retract } from './notice.ts';
 import { size } from './text.ts';
 import { storeVerdict } from './verdicts.ts';
 import { repeat, type View } from './view.ts';
@@ -9,10 +9,16 @@ import { writesPanel } from './writes.ts';
 
 const EVERY_MS = 1_000;
 const BACKUP_EVERY_MS = 10_000;
+/** The server reuses the state of the members for less than this. */
+const STALE_MS = 1_000;
+
+/** When each member was last killed from this page. */
+const killedMs = new Map<string, number>();
+const killedText = (name: string): string => `Killed ${name} and its API server. They will be restarted.`;
 
 /** Shows the members of the store and the API servers, live. */
 export function membersView({ kill }: SessionInfo): View {
-  const summary = h('p', { class: 'summary' }, 'Loading …');
+  const summary = h('p', { class: 'summary' }, loading());
   const table = h('div', { class: 'scroll' });
   const servers = h('ul', { class: 'plain' });
   const backup = h('div', { class: 'backup' });
@@ -27,8 +33,11 @@ export function membersView({ kill }: SessionInfo): View {
     writes?.element,
   );
   const refresh = async (): Promise<void> => {
+    const askedMs = performance.now();
     const state = await get<StoreState>('/api/members');
     recovered();
+    for (const { name, role } of state.members)
+      if (role !== 'down' && askedMs > (killedMs.get(name) ?? 0) + STALE_MS) retract(killedText(name));
     update(summary, ...sentence(state));
     update(table, tableOf(state, kill));
   };
@@ -124,14 +133,10 @@ function rowOf(member: MemberState, kill: boolean): HTMLElement {
 }
 
 function killButton(name: string, isDown: boolean): HTMLElement {
-  const onclick = (): void =>
-    void post(`/api/members/${encodeURIComponent(name)}/kill`).then(
-      () => notice(`Killed ${name} and its API server. They will be restarted.`),
-      failure,
-    );
-  return h(
-    'button',
-    { type: 'button', class: 'danger', disabled: isDown, onclick, 'aria-label': `Kill ${name}` },
-    'Kill',
-  );
+  const killed = (): void => {
+    killedMs.set(name, performance.now());
+    notice(killedText(name));
+  };
+  const onclick = (): void => void post(`/api/members/${encodeURIComponent(name)}/kill`).then(killed, failure);
+  return button('Kill', onclick, { class: 'danger', disabled: isDown, 'aria-label': `Kill ${name}` });
 }

@@ -1,5 +1,6 @@
+import { hrefOf, options } from './address.ts';
 import { get } from './api.ts';
-import { h, update } from './dom.ts';
+import { field, h, update } from './dom.ts';
 import { repeat } from './view.ts';
 
 const EVERY_MS = 15_000;
@@ -14,28 +15,40 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 export const nameOf = (namespace: string): string => NAMES[namespace] ?? namespace;
 
+/** The namespaces as read last, with which the next view begins; null if the user may not list them. */
+let names: readonly string[] | null = [];
+
+/** Forgets the namespaces when their user is signed out. */
+export function forgetNamespaces(): void {
+  names = [];
+}
+
 /** Creates the namespace selector: a list, or a text input for users who may not list namespaces. */
 export function namespaceField(
   namespace: string,
-  view: 'objects' | 'deleted' = 'objects',
+  view: string,
 ): { readonly element: HTMLElement; run(signal: AbortSignal): void } {
-  const list = h('select', { id: 'namespace' }, optionOf(namespace, true));
+  const list = h('select', { id: 'namespace' });
   const text = h('input', { id: 'namespace', value: namespace, autocomplete: 'off', spellcheck: 'false' });
-  const element = h('span', { class: 'field' }, h('label', { for: 'namespace' }, 'Namespace'), list);
-  for (const field of [list, text])
-    field.onchange = () => {
-      location.hash = `${view}/${encodeURIComponent(field.value.trim())}`;
+  const element = field('Namespace', list);
+  for (const input of [list, text])
+    input.onchange = () => {
+      location.hash = hrefOf(view, input.value.trim(), options());
     };
-  const refresh = async (): Promise<void> => {
-    const names = await get<readonly string[] | null>('/api/namespaces');
+  const draw = (): void => {
     if (names === null) {
-      if (list.isConnected) list.replaceWith(text);
+      if (list.parentNode !== null) list.replaceWith(text);
       return;
     }
     const all = [...new Set([...(view === 'objects' ? [CLUSTER] : []), EVERYWHERE, ...names, namespace])];
     update(list, ...all.map((name) => optionOf(name, name === namespace)));
   };
-  // Ignore errors: the objects are refreshed more often, and that refresh reports them.
+  const refresh = async (): Promise<void> => {
+    names = await get<readonly string[] | null>('/api/namespaces');
+    draw();
+  };
+  draw();
+  // Ignore errors: the view's own request reports them.
   return { element, run: (signal) => repeat(EVERY_MS, signal, refresh, () => {}) };
 }
 

@@ -1,8 +1,10 @@
+import { address, decoded, hrefOf } from './address.ts';
 import { get, isNotFound } from './api.ts';
 import type { ObjectView } from './contract.ts';
-import { h, update } from './dom.ts';
-import { historyPanel } from './history.ts';
-import { recovered, refreshFailure } from './notice.ts';
+import { closeDialog } from './dialog.ts';
+import { button, type Child, h, update } from './dom.ts';
+import { HistoryPanel } from './history.ts';
+import { loading, recovered, refreshFailure } from './notice.ts';
 import { eventLine } from './objects.ts';
 import { repeat, type View } from './view.ts';
 
@@ -10,32 +12,63 @@ const EVERY_MS = 3_000;
 
 /** Shows one object: its events, its versions, and the YAML or the changes of the selected version. */
 export function objectView(path: string): View {
-  const head = h('div', {}, h('h1', {}, decodeURIComponent(path.split('/').at(-1) ?? '')));
-  const status = h('div');
-  const events = h('div');
-  const history = historyPanel(path);
-  const element = h('section', {}, head, status, events, history.element);
+  const { namespace = '' } = address();
+  const [resource = '', name = ''] = path.split('/').slice(-2).map(decoded);
+  const changes = (): HTMLElement =>
+    h('a', { href: hrefOf('changes', namespace, { filter: `${resource}/${name}`, generated: 'true' }) }, 'Its changes');
+  const head = h('div', {}, h('h1', {}, name), loading());
+  let history = new HistoryPanel({ path }, reload);
+  const element = h('section', {}, head, history.element);
   let seen: ObjectView | undefined;
-  const refresh = async (): Promise<void> => {
-    const { query } = history;
-    const object = await get<ObjectView>('/api/object', query).catch((error: unknown) => {
-      if (seen === undefined || !isNotFound(error)) throw error;
-      history.gone();
-      throw new Error(`${seen.kind} ${seen.name} has been deleted. This is its last state.`);
-    });
-    if (query !== history.query) return; // Secret values were revealed or hidden in the meantime.
+
+  /** Replaces all that may show a Secret's values. */
+  function setReveals(reveals: boolean): void {
+    closeDialog();
+    const old = history.element;
+    history = new HistoryPanel({ path, ...(reveals && { reveal: 'true' }) }, reload);
+    old.replaceWith(history.element);
+  }
+  function toggleValues(): void {
+    setReveals(!history.reveals);
+    reload();
+  }
+  function reload(): void {
+    if (element.isConnected) refresh().catch(failed);
+  }
+  async function refresh(): Promise<void> {
+    const panel = history;
+    const object = await get<ObjectView>('/api/object', panel.query);
+    if (panel !== history) return;
+    const isAnother = seen !== undefined && seen.uid !== object.uid;
     seen = object;
+    if (isAnother) {
+      setReveals(false);
+      return refresh();
+    }
     recovered();
-    update(head, ...headOf(object));
-    update(status, ...statusOf(object));
-    update(events, ...eventsOf(object));
-    await history.update(object);
-  };
-  return { title: head.textContent ?? '', element, run: (signal) => repeat(EVERY_MS, signal, refresh, refreshFailure) };
+    const values = object.isSecret && button(panel.reveals ? 'Hide values' : 'Show values', toggleValues);
+    update(head, ...headOf(object, changes()), values, ...statusOf(object), ...eventsOf(object));
+    await panel.update(object);
+  }
+  function failed(error: unknown): void {
+    // Values stay on the page only while the cluster confirms that the user may read them.
+    if (history.reveals) setReveals(false);
+    if (isNotFound(error)) showGone();
+    else refreshFailure(error);
+  }
+  function showGone(): void {
+    recovered();
+    closeDialog();
+    history.gone();
+    const text = seen === undefined ? `${name} does not exist.` : `${seen.kind} ${name} has been deleted.`;
+    const undelete = h('a', { href: hrefOf('deleted', namespace) }, 'Undelete');
+    update(head, h('h1', {}, text), h('p', { class: 'links' }, changes(), undelete));
+  }
+  return { title: name, element, run: (signal) => repeat(EVERY_MS, signal, refresh, failed) };
 }
 
-function headOf({ kind, name, namespace, apiVersion, owners }: ObjectView): readonly (Node | string)[] {
-  const place = namespace === '' ? 'the cluster scope' : namespace;
+function headOf({ kind, name, namespace, apiVersion, owners }: ObjectView, changes: HTMLElement): readonly Child[] {
+  const place = h('a', { href: hrefOf('objects', namespace) }, namespace === '' ? 'the cluster scope' : namespace);
   const owner = ({ kind: of, name: called, path }: ObjectView['owners'][number]): Node =>
     h(
       'span',
@@ -47,12 +80,10 @@ function headOf({ kind, name, namespace, apiVersion, owners }: ObjectView): read
     h('h1', {}, h('span', { class: 'kind' }, kind), ` ${name}`),
     h(
       'p',
-      { class: 'summary' },
-      `${apiVersion} in `,
-      h('a', { href: `#objects/${encodeURIComponent(namespace)}` }, place),
-      ...owners.map(owner),
-      '. ',
-      h('a', { href: `#objects/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}` }, 'Show its dependents'),
+      { class: 'links' },
+      h('span', {}, `${apiVersion} in `, place, ...owners.map(owner)),
+      h('a', { href: hrefOf('objects', namespace, { filter: `${kind} ${name}` }) }, 'Its dependents'),
+      changes,
     ),
   ];
 }

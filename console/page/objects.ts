@@ -1,15 +1,20 @@
+import { hrefOf, options, setOption } from './address.ts';
 import { get } from './api.ts';
 import type { EventLine, ObjectTree, TreeNode } from './contract.ts';
-import { h, update } from './dom.ts';
-import { healthOf, needsLook, problemColumns } from './health.ts';
+import { button, type Child, field, filterInput, h, update } from './dom.ts';
+import { healthOf, problemColumns, severityOf, worstFirst, worstOf } from './health.ts';
 import { EVERYWHERE, nameOf, namespaceField } from './namespaces.ts';
-import { recovered, refreshFailure } from './notice.ts';
+import { loading, recovered, refreshFailure } from './notice.ts';
 import { keepFolds, keepPlace, type Place, place } from './place.ts';
 import { age, plural } from './text.ts';
 import { repeat, type View } from './view.ts';
 
-const EVERY_MS = 3_000;
-const MAX_PROBLEMS = 20;
+/** A large namespace is read less often, so that an open page adds little load to a cluster in trouble. */
+const everyMs = (tookMs: number): number => Math.min(30_000, Math.max(3_000, 5 * tookMs));
+/** The items that a list shows at first, and that each click adds. */
+const FIRST_PROBLEMS = 10;
+const FIRST_OBJECTS = 50;
+const MORE = 200;
 /** How long an object's newest event is shown below it. Warnings are shown for longer. */
 const FRESH_MS = 2 * 60_000;
 const WARNED_MS = 3_600_000;
@@ -28,69 +33,56 @@ const OPEN = [
   'Namespace',
 ];
 
-/** Shows a namespace's objects as ownership trees. `wanted` is the initial filter. */
-export function objectsView(namespace: string, wanted = ''): View {
-  const places = namespaceField(namespace);
-  const { top, filter: text = wanted } = place();
-  const filter = h('input', {
-    id: 'filter',
-    type: 'search',
-    placeholder: 'name or kind',
-    autocomplete: 'off',
-    value: text,
-  });
-  const trees = h('div', { class: 'trees' }, h('p', {}, 'Loading …'));
+/** The state with which the trees are drawn. */
+interface Drawing extends Place {
+  readonly namespace: string;
+  readonly filter: string;
+  redraw(): void;
+}
+
+/** Shows a namespace's objects as ownership trees. */
+export function objectsView(namespace: string): View {
+  const places = namespaceField(namespace, 'objects');
+  const { top } = place();
+  const filter = filterInput(options()['filter'] ?? '');
+  const trees = h('div', { class: 'trees' }, loading());
   keepFolds(trees);
-  const element = h(
-    'section',
-    {},
-    h('h1', {}, 'Objects'),
-    h(
-      'div',
-      { class: 'tools' },
-      places.element,
-      h('span', { class: 'field' }, h('label', { for: 'filter' }, 'Filter'), filter),
-    ),
-    trees,
-  );
+  const tools = h('div', { class: 'tools' }, places.element, field('Filter', filter));
+  const element = h('section', {}, h('h1', {}, 'Objects'), tools, trees);
   let latest: ObjectTree | undefined;
-  const draw = (): void => {
+  const redraw = (): void => {
     if (latest === undefined) return;
-    update(trees, ...contents(latest, filter.value.trim().toLowerCase(), namespace === EVERYWHERE));
+    update(trees, ...contents(latest, { ...place(), namespace, filter: filter.value.trim().toLowerCase(), redraw }));
   };
   filter.oninput = () => {
-    keepPlace({ filter: filter.value });
-    draw();
+    setOption('filter', filter.value);
+    redraw();
   };
   const refresh = async (): Promise<void> => {
     const isFirst = latest === undefined;
     latest = await get<ObjectTree>('/api/objects', { namespace });
     recovered();
-    draw();
+    redraw();
     if (isFirst) scrollTo(0, top);
   };
   const run = (signal: AbortSignal): void => {
     places.run(signal);
-    repeat(EVERY_MS, signal, refresh, refreshFailure);
+    repeat(everyMs, signal, refresh, refreshFailure);
   };
   return { title: `Objects of ${nameOf(namespace)}`, element, run };
 }
 
 const NOT_WELL = 'some objects are not ready or have failed';
 
-/** Renders the trees. If `isMixed` is set, the objects span several namespaces, and each shows its own. */
-function contents(
-  { roots, forbidden, truncated, failed }: ObjectTree,
-  filter: string,
-  isMixed: boolean,
-): readonly (Node | false)[] {
-  const byKind = new Map<string, TreeNode[]>();
-  for (const root of roots) {
-    const shown = filtered(root, filter);
-    if (shown !== undefined) byKind.set(root.kind, [...(byKind.get(root.kind) ?? []), shown]);
+function contents({ isMissing, roots, forbidden, truncated, failed }: ObjectTree, drawing: Drawing): readonly Child[] {
+  const { namespace, filter, open } = drawing;
+  if (isMissing) {
+    const link = h('a', { href: hrefOf('deleted', namespace) }, 'Look for it among the deleted objects');
+    return [h('p', {}, `The namespace ${namespace} does not exist. `, link)];
   }
-  const { open } = place();
-  const groups = [...byKind].map(([kind, nodes]) => {
+  const shown = roots.flatMap((root) => filtered(root, filter) ?? []);
+  const groups = [...new Set(shown.map(({ kind }) => kind))].map((kind) => {
+    const nodes = shown.filter((node) => node.kind === kind);
     const key = `${kind}${filter === '' ? '' : ' filtered'}`;
     return h(
       'details',
@@ -99,18 +91,15 @@ function contents(
         'summary',
         {},
         h('h2', {}, kind),
-        h('span', { class: 'count' }, String(nodes.length)),
-        nodes.some(needsLook) &&
+        h('span', { class: 'count' }, nodes.length.toLocaleString('en')),
+        nodes.some((node) => worstOf(node) > 0) &&
           h('span', { class: 'mark', role: 'img', 'aria-label': NOT_WELL, title: NOT_WELL }, '!'),
       ),
-      h('ul', {}, ...nodes.map((node) => itemOf(node, open, isMixed))),
+      treeOf(key, nodes, drawing),
     );
   });
   return [
-    problemsOf(
-      roots.flatMap((root) => filtered(root, filter) ?? []),
-      isMixed,
-    ),
+    problemsOf(shown, drawing),
     ...failed.map(({ resource, why }) =>
       h('p', { key: `failed ${resource}`, class: 'why' }, `Could not read ${resource}: ${why}`),
     ),
@@ -123,36 +112,44 @@ function contents(
   ];
 }
 
-/** Lists the objects that are not ready or have failed, each with its latest warning. */
-function problemsOf(roots: readonly TreeNode[], withNamespace: boolean): HTMLElement | false {
+/** Renders the first items of a list, and a button that shows more. */
+function listOf(
+  nodes: readonly TreeNode[],
+  { lengths, redraw }: Drawing,
+  { key, first, item }: { readonly key: string; readonly first: number; item(node: TreeNode): HTMLElement },
+): HTMLElement {
+  const length = lengths[key] ?? first;
+  const left = nodes.length - length;
+  const extend = (): void => {
+    keepPlace({ lengths: { ...lengths, [key]: length + MORE } });
+    redraw();
+  };
+  const text = `Show ${left > MORE ? `${MORE} of ` : ''}${left.toLocaleString('en')} more`;
+  const more = left > 0 && h('li', { key: 'more' }, button(text, extend, { class: 'quiet' }));
+  return h('ul', { key: 'list' }, ...nodes.slice(0, length).map(item), more);
+}
+
+const treeOf = (key: string, nodes: readonly TreeNode[], drawing: Drawing): HTMLElement =>
+  listOf(worstFirst(nodes, worstOf), drawing, { key, first: FIRST_OBJECTS, item: (node) => itemOf(node, drawing) });
+
+/** Lists the objects that have failed, and then those that are not ready, each with its latest warning. */
+function problemsOf(roots: readonly TreeNode[], drawing: Drawing): Child {
   const all = (node: TreeNode): readonly TreeNode[] => [node, ...node.owned.flatMap(all)];
-  const nodes = roots.flatMap(all).filter((node) => problemColumns(node).length > 0);
+  const nodes = roots.flatMap(all).filter((node) => severityOf(node) > 0);
   const item = (node: TreeNode): HTMLElement =>
     h(
       'li',
       { key: node.uid },
-      h(
-        'a',
-        { href: `#${node.path}` },
-        `${node.kind} ${withNamespace && node.namespace !== '' ? `${node.namespace}/` : ''}${node.name}`,
-      ),
-      `: ${problemColumns(node)
-        .map(({ name, value }) => `${name} ${value}`)
-        .join(', ')}`,
+      h('div', { class: 'row' }, titleOf(node, drawing), stateOf(node, problemColumns(node))),
       node.events.filter((event) => event.warning && isFresh(event)).map(eventLine)[0],
     );
   return (
     nodes.length > 0 &&
     h(
       'div',
-      { key: 'problems', class: 'group' },
+      { key: 'problems', class: 'group problems' },
       h('h2', {}, plural(nodes.length, 'current problem')),
-      h(
-        'ul',
-        { class: 'plain' },
-        ...nodes.slice(0, MAX_PROBLEMS).map(item),
-        nodes.length > MAX_PROBLEMS && h('li', {}, `and ${nodes.length - MAX_PROBLEMS} more`),
-      ),
+      listOf(worstFirst(nodes, severityOf), drawing, { key: 'problems', first: FIRST_PROBLEMS, item }),
     )
   );
 }
@@ -174,23 +171,28 @@ function filtered(node: TreeNode, filter: string): TreeNode | undefined {
   return owned.length === 0 ? undefined : { ...node, owned };
 }
 
-function itemOf(node: TreeNode, open: Place['open'], withNamespace = false): HTMLElement {
+const titleOf = ({ kind, name, namespace, path }: TreeNode, drawing: Drawing): HTMLElement =>
+  h(
+    'span',
+    { class: 'what' },
+    h('span', { class: 'kind' }, `${kind} `),
+    h('a', { href: `#${path}` }, name),
+    drawing.namespace === EVERYWHERE && h('span', { class: 'label' }, ` in ${namespace}`),
+  );
+
+const stateOf = (node: TreeNode, columns: TreeNode['columns']): HTMLElement =>
+  h(
+    'span',
+    { class: 'state' },
+    ...columns.map((column) =>
+      h('span', { class: healthOf(node, column) }, h('span', { class: 'label' }, `${column.name} `), column.value),
+    ),
+  );
+
+function itemOf(node: TreeNode, drawing: Drawing): HTMLElement {
   const row = [
-    h(
-      'span',
-      { class: 'what' },
-      h('span', { class: 'kind' }, node.kind),
-      ' ',
-      h('a', { href: `#${node.path}` }, node.name),
-      withNamespace && h('span', { class: 'label' }, ` in ${node.namespace}`),
-    ),
-    h(
-      'span',
-      { class: 'state' },
-      ...node.columns.map((column) =>
-        h('span', { class: healthOf(node, column) }, h('span', { class: 'label' }, `${column.name} `), column.value),
-      ),
-    ),
+    titleOf(node, drawing),
+    stateOf(node, node.columns),
     h('span', { class: 'age', title: node.created }, node.deleting ? 'is being deleted' : age(node.created)),
   ];
   // An old warning is irrelevant once a newer event exists.
@@ -201,10 +203,10 @@ function itemOf(node: TreeNode, open: Place['open'], withNamespace = false): HTM
     { key: node.uid },
     h(
       'details',
-      { key: node.uid, open: open[node.uid] ?? true },
+      { key: node.uid, open: drawing.open[node.uid] ?? true },
       h('summary', { class: 'row' }, ...row),
       event,
-      h('ul', {}, ...node.owned.map((owned) => itemOf(owned, open))),
+      treeOf(node.uid, node.owned, drawing),
     ),
   );
 }

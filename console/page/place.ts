@@ -5,13 +5,13 @@
 export interface Place {
   /** How far the page was scrolled, in pixels. */
   readonly top: number;
-  /** The filter. If undefined, the filter in the address applies. */
-  readonly filter?: string;
+  /** The number of items that each extended list shows, by key. */
+  readonly lengths: Readonly<Record<string, number>>;
   /** Whether each collapsible section that the user has toggled is open, by key. */
   readonly open: Readonly<Record<string, boolean>>;
 }
 
-const START: Place = { top: 0, open: {} };
+const START: Place = { top: 0, lengths: {}, open: {} };
 
 export const place = (): Place => ({ ...START, ...(history.state as Partial<Place> | null) });
 

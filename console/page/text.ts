@@ -1,3 +1,5 @@
+import type { PastPoint } from './contract.ts';
+
 /** Formats the time since `iso` in its largest unit: `40 s`, `5 min`, `3 h`, `12 d`. */
 export function age(iso: string, nowMs: number = Date.now()): string {
   const seconds = Math.max(0, Math.round((nowMs - Date.parse(iso)) / 1000));
@@ -16,6 +18,10 @@ export function clock(iso: string, now: Date = new Date()): string {
   return at.toDateString() === now.toDateString() ? time : `${at.toLocaleDateString('en-CA')} ${time}`;
 }
 
+/** Formats the time of a point, or its revision if the time is unknown. */
+export const pointText = ({ revision, time }: PastPoint): string =>
+  time === undefined ? `revision ${revision}` : clock(time);
+
 /** Formats a size in powers of 1000, as etcdctl does. */
 export function size(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
@@ -28,4 +34,5 @@ export function duration(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
-export const plural = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`;
+export const plural = (count: number, word: string): string =>
+  `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;

@@ -1,7 +1,8 @@
+import { options, setOption } from './address.ts';
 import { get } from './api.ts';
 import type { UsageState } from './contract.ts';
-import { dot, h, update } from './dom.ts';
-import { recovered, refreshFailure } from './notice.ts';
+import { button, dot, h, update } from './dom.ts';
+import { loading, recovered, refreshFailure } from './notice.ts';
 import { repeat, type View } from './view.ts';
 
 const EVERY_MS = 2_000;
@@ -10,9 +11,9 @@ const HINT =
 
 /** Shows who loads the cluster, live. A click on a column sorts by it. */
 export function usageView(): View {
-  const content = h('div', {}, h('p', {}, 'Loading …'));
+  const content = h('div', {}, loading());
   const element = h('section', { class: 'usage' }, h('h1', {}, 'Top'), content, h('p', { class: 'hint' }, HINT));
-  let sort = 'cpu';
+  let sort = options()['sort'] ?? 'cpu';
   const refresh = async (): Promise<void> => {
     const asked = sort;
     const state = await get<UsageState>('/api/usage', { sort });
@@ -33,10 +34,11 @@ export function usageView(): View {
   const headOf = ({ name, title }: UsageState['columns'][number]): HTMLElement => {
     const onclick = (): void => {
       sort = name;
+      setOption('sort', name);
       refresh().catch(failed);
     };
-    const button = h('button', { type: 'button', class: 'quiet', onclick }, title);
-    return h('th', { scope: 'col', 'aria-sort': name === sort && 'descending' }, button);
+    const sorter = button(title, onclick, { class: 'quiet' });
+    return h('th', { scope: 'col', 'aria-sort': name === sort && 'descending' }, sorter);
   };
   return { title: 'Top', element, run: (signal) => repeat(EVERY_MS, signal, refresh, failed) };
 }

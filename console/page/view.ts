@@ -6,17 +6,21 @@ export interface View {
   run(signal: AbortSignal): void;
 }
 
-/** Runs a task repeatedly while the page is visible, waiting `everyMs` between runs. Errors are passed to `failed`. */
+/**
+ * Runs a task repeatedly while the page is visible, waiting `everyMs` between runs; a function gets the duration of the
+ * last run. Errors are passed to `failed`.
+ */
 export function repeat(
-  everyMs: number,
+  everyMs: number | ((tookMs: number) => number),
   signal: AbortSignal,
   work: () => Promise<void>,
   failed: (error: unknown) => void,
 ): void {
   const turn = async (): Promise<void> => {
     if (signal.aborted) return;
+    const startMs = performance.now();
     if (!document.hidden) await work().catch((error: unknown) => signal.aborted || failed(error));
-    setTimeout(() => void turn(), everyMs);
+    setTimeout(() => void turn(), typeof everyMs === 'number' ? everyMs : everyMs(performance.now() - startMs));
   };
   void turn();
 }

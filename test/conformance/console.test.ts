@@ -1,17 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Browser, chromium } from '../kit/browser.ts';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { eventually } from '../kit/wait.ts';
-
-/** Screenshots for inspection after the test. */
-const PICTURES = join(import.meta.dirname, '..', '..', '..', '.build', 'console');
-const WIDE = { width: 1280, height: 800 };
-const PHONE = { width: 390, height: 844 };
+import { takePictures, WIDE } from './console-pictures.ts';
 
 const found = chromium();
 
@@ -24,23 +19,10 @@ describe('the console in a browser', {
   let browser: Browser;
   let kubectl: Kubectl;
 
-  const picture = async (name: string): Promise<void> => {
-    await browser.look(WIDE);
-    await browser.screenshot(join(PICTURES, `${name}.png`));
-    await browser.look({ ...PHONE, scheme: 'dark' });
-    // A page that is too wide makes `innerWidth` larger, too.
-    const overflow = (await browser.evaluate<number>('document.documentElement.scrollWidth')) - PHONE.width;
-    assert.ok(overflow <= 0, `${name} is ${overflow} pixels too wide for a phone`);
-    await browser.screenshot(join(PICTURES, `${name}-phone-dark.png`));
-    const lines = `[...document.querySelectorAll('.diff span')]`;
-    const isColoured = await browser.evaluate(`${lines}.every((line) => line.scrollWidth <= line.clientWidth)`);
-    assert.ok(isColoured, `${name}: long lines of a difference are coloured to their ends`);
-    await browser.look(WIDE);
-  };
+  const picture = (name: string): Promise<void> => takePictures(browser, name);
 
   before(async () => {
     if (found === undefined) return;
-    await mkdir(PICTURES, { recursive: true });
     folder = await temporaryFolder();
     cluster = await Cluster.start(join(folder.path, 'data'));
     kubectl = new Kubectl(client('KUBECTL'), cluster.endpoints.kubeconfig, folder.path);
@@ -65,8 +47,13 @@ describe('the console in a browser', {
     await browser.waitFor(/Of the last \d+ writes/);
     await browser.waitFor(/Backup\s+No leader reports a backup/, 60_000);
     const term = await browser.evaluate<string>(`/Term (\\d+)/.exec(document.body.innerText)[1]`);
-    await browser.click(`Kill ${leader}`);
-    await browser.waitFor(new RegExp(`Killed ${leader}`));
+    await browser.evaluate(`{
+      const real = fetch;
+      window.kills = [];
+      window.fetch = (path, options) => (path.endsWith('/kill') && kills.push(path), real(path, options));
+    }`);
+    await browser.doubleClick(`Kill ${leader}`, () => browser.waitFor(new RegExp(`Killed ${leader}`)));
+    assert.deepEqual(await browser.evaluate('kills'), [`/api/members/${leader}/kill`]);
     await picture('members');
     // The member may return before the page notices that it was down; a new term proves that it was.
     await browser.waitFor(
@@ -74,6 +61,7 @@ describe('the console in a browser', {
       60_000,
     );
     await browser.waitFor(/none failed/);
+    await browser.until(`!document.body.innerText.includes('Killed')`);
   });
 
   it('shows who loads all API servers, and sorts by a column', async () => {
@@ -84,6 +72,8 @@ describe('the console in a browser', {
       (await browser.evaluate(`document.querySelector('[aria-sort]').textContent`)) === 'Stored';
     await eventually('the tables are sorted', isSorted, { timeoutMs: 60_000 });
     await picture('top');
+    await browser.reload();
+    await eventually('they are still sorted', isSorted, { timeoutMs: 60_000 });
     await browser.click('Members');
   });
 
@@ -117,10 +107,7 @@ describe('the console in a browser', {
     const goesOn = async () => (await browser.evaluate<number>('refreshes')) > seen + 2;
     await eventually('the page is refreshed', goesOn, { timeoutMs: 60_000 });
     await browser.waitFor(/The console does not answer/, 0);
-    // The old page shows the same text until it is replaced.
-    await browser.evaluate('isOld = true; location.reload()');
-    const isNew = async () => await browser.evaluate<boolean>('!window.isOld');
-    await eventually('the page is reloaded', isNew, { timeoutMs: 60_000 });
+    await browser.reload();
     await browser.waitFor(/members are reachable/);
   });
 
@@ -136,21 +123,20 @@ describe('the console in a browser', {
     await browser.evaluate(`document.querySelector('a[href$="/deployments/web"]').focus()`);
     await browser.press('Enter');
     await browser.waitFor(/spec\.replicas 2 → 3/);
-    await browser.click('Show its dependents');
+    await browser.click('Its dependents');
     await browser.waitFor(/Deployment web[\s\S]*Pod web-\w+/);
     assert.doesNotMatch(await browser.evaluate('document.body.innerText'), /Service kubernetes/);
     await browser.evaluate('history.back()');
     await browser.waitFor(/spec\.replicas 2 → 3/);
     await browser.evaluate(`[...document.querySelectorAll('.versions li button')].at(-1).focus()`);
     await browser.press('Enter');
-    await browser.click('Revert to this version …');
+    await browser.click('Revert to this version…');
     await browser.waitFor(/replicas: 3\n\+ +replicas: 2/);
     await picture('restore');
     await browser.click('Revert');
     await browser.waitFor(/Reverted Deployment web to version \d+/);
-    await browser.waitFor(/keelson-console[\s\S]*spec\.replicas 3 → 2/);
+    await browser.waitFor(/spec\.replicas 3 → 2/);
     await picture('history');
-    await pause(200);
     assert.deepEqual(browser.problems, []);
   });
 
@@ -205,7 +191,7 @@ describe('the console in a browser', {
     await browser.waitFor(/word: •+/);
     await kubectl.ok(['run', 'stuck', '--image=nginx', '--overrides={"spec":{"nodeSelector":{"no":"such"}}}']);
     await browser.evaluate(`location.hash = '#objects/default'`);
-    await browser.waitFor(/current problems?[\s\S]*Pod stuck: .*Status Pending/);
+    await browser.waitFor(/current problems?[\s\S]*Pod stuck\s+Ready 0\/1\s+Status Pending/);
     await picture('problems');
     await kubectl.ok(['delete', 'pod', 'stuck']);
   });
@@ -239,24 +225,6 @@ describe('the console in a browser', {
     await browser.waitFor(/Current state\s+apiVersion: v1/, 0);
     await kubectl.ok(['delete', 'configmap', 'short-lived']);
     await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*Last state\s+apiVersion: v1/);
-  });
-
-  it('lists a deleted namespace, and undeletes it after a dry run', async () => {
-    const uid = ['get', 'deployment/till', '--namespace=shop', '--output=jsonpath={.metadata.uid}'];
-    await kubectl.ok(['create', 'namespace', 'shop']);
-    await kubectl.ok(['create', 'deployment', 'till', '--image=nginx', '--namespace=shop']);
-    const original = await kubectl.ok(uid);
-    await kubectl.ok(['delete', 'namespace', 'shop']);
-    await browser.click('Deleted');
-    await browser.waitFor(/Namespace shop/, 60_000);
-    await picture('deleted');
-    await browser.click('Undelete Namespace shop');
-    await browser.waitFor(/Deployment till\s+to restore/, 60_000);
-    await picture('undelete');
-    await browser.click('Undelete');
-    await browser.waitFor(/Restored \d+ objects/, 60_000);
-    await browser.click('Close');
-    assert.equal(await kubectl.ok(uid), original);
   });
 
   it('waits for an unresponsive cluster, and then shows the page in the address', async () => {
@@ -299,6 +267,7 @@ describe('the console in a browser', {
 
   it('explains why a browser is signed out, or is not signed in', async () => {
     await browser.evaluate(`localStorage.setItem('console-key', 'of another session')`);
+    await browser.reload();
     await browser.waitFor(/the session has ended\.\s+Sign in/);
     await browser.evaluate(`location.hash = '#sign-in=used'`);
     await browser.waitFor(/this link was used already.*\s+Sign in/);

@@ -8,6 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
 import { objectTree } from '../../console/cluster/tree.ts';
 import type {
+  Changes,
   DiffLine,
   History,
   ObjectTree,
@@ -192,14 +193,14 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
 
   it('reports which resources it could not read, and which lists are truncated', async () => {
     const answers: Readonly<Record<string, readonly [number, object]>> = {
-      events: [200, { metadata: { continue: 'x' }, items: [] }],
-      pods: [200, { metadata: { continue: 'x', remainingItemCount: 41 }, rows: [rowOf('a')] }],
+      events: [200, { items: [] }],
+      pods: [200, { metadata: { continue: 'x', remainingItemCount: 41 }, rows: [rowOf('a'.repeat(4_000_000))] }],
       ships: [500, { message: 'conversion webhook for acme.io/v1, Kind=Ship failed' }],
       secrets: [403, { message: 'forbidden' }],
       deleted: [404, { message: 'the server could not find the requested resource' }],
     };
     const server = createServer(({ url = '' }, response) => {
-      const [status, body] = answers[/(\w+)\?/.exec(url)?.[1] ?? ''] ?? [404, {}];
+      const [status, body] = answers[/(\w+)\?/.exec(url)?.[1] ?? ''] ?? [200, {}];
       response.writeHead(status).end(JSON.stringify(body));
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -216,13 +217,11 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     }));
     try {
       const { roots, ...rest } = await objectTree(api, kinds, 'default');
-      assert.equal(roots.length, 1);
+      assert.equal(roots.length, 3);
       assert.deepEqual(rest, {
+        isMissing: false,
         forbidden: ['secrets'],
-        truncated: [
-          { resource: 'events', shown: 0 },
-          { resource: 'pods', shown: 1, total: 42 },
-        ],
+        truncated: [{ resource: 'pods', shown: 3, total: 44 }],
         failed: [{ resource: 'ships', why: 'conversion webhook for acme.io/v1, Kind=Ship failed' }],
       });
     } finally {
@@ -325,15 +324,75 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
         { kind: 'added', text: '  colour: blue' },
       ],
     );
-    const { body: plan } = await page.get<Reversion>('/api/revert', { path: SETTINGS, version: before });
-    assert.deepEqual([plan.lines.find(({ kind }) => kind === 'added')?.text, plan.seen], ['  colour: red', seen]);
-    const stale = await page.post('/api/restore', { path: SETTINGS, version: before, seen: before });
-    assert.equal(stale.status, 409, 'somebody has changed it since');
-    assert.equal((await page.post('/api/restore', { path: SETTINGS, version: before, seen })).status, 200);
+    const plan = async () => (await page.post<Reversion>('/api/revert/plan', { path: SETTINGS, version: before })).body;
+    const stale = await plan();
+    assert.equal(stale.lines.find(({ kind }) => kind === 'added')?.text, '  colour: red');
+    await cluster.apply(settings({ colour: 'green', size: '1' }));
+    assert.equal((await page.post('/api/revert', { offer: stale.offer })).status, 409, 'it has changed since');
+    const { offer } = await plan();
+    const other = await Page.signIn(running.url, { link: running.link });
+    assert.equal((await other.post('/api/revert', { offer })).status, 409, 'a plan belongs to its session');
+    assert.equal((await page.post('/api/revert', { offer })).status, 200);
+    assert.equal((await page.post('/api/revert', { offer })).status, 409, 'a plan is used once');
     const { body: object } = await page.get<ObjectView>('/api/object', { path: SETTINGS });
     assert.match(object.yaml, /colour: red/);
-    const { body: after } = await page.get<History>('/api/history', { path: SETTINGS });
-    assert.equal(after.versions[0]?.writers[0]?.manager, 'keelson-console');
+  });
+
+  it('lists each change, newest first and in pages, and reverts one of them alone', async (t) => {
+    const since = new Date(Date.now() - 3_600_000).toISOString();
+    const read = async (query: Readonly<Record<string, string>>) =>
+      (await page.get<Changes>('/api/changes', { namespace: 'default', since, ...query })).body;
+    const kinds = async (query = {}) =>
+      new Set((await read({ filter: 'web', ...query })).changes.map((one) => one.kind));
+    assert.deepEqual(await kinds(), new Set(['Deployment']));
+    assert.deepEqual(await kinds({ generated: 'true' }), new Set(['Deployment', 'ReplicaSet', 'Pod']));
+    assert.ok((await read({ generated: 'true' })).changes.every(({ version }) => !version.statusOnly));
+
+    const counter = (data: object): object => ({
+      ...settings(data),
+      metadata: { name: 'counter', namespace: 'default' },
+    });
+    const { apiServers, identity } = readKubeconfig(cluster);
+    const api = new KubeClient(apiServers, identity);
+    t.after(() => api.close());
+    const path = '/api/v1/namespaces/default/configmaps/counter';
+    const write = (data: object) => api.send({ method: 'PUT', path, body: counter(data) });
+    await cluster.apply(counter({ count: '0', mode: 'a' }));
+    for (let count = 1; count < 102; count++) await write({ count: String(count), mode: 'a' });
+    await write({ count: '101', mode: 'b' });
+    await write({ count: '102', mode: 'b' });
+    const first = await read({ filter: 'configmaps/counter' });
+    const second = await read({ filter: 'ConfigMap counter', until: String(first.older) });
+    assert.deepEqual([first.changes.length, second.older], [100, undefined]);
+    assert.deepEqual(
+      second.changes.map(({ event, version }) => `${event} ${version.changes[0]?.after}`),
+      ['changed "3"', 'changed "2"', 'changed "1"', 'created undefined'],
+    );
+    const mode = first.changes[1];
+    assert.deepEqual([mode?.action, mode?.version.changes[0]?.path], ['revert', 'data.mode']);
+    const named = { group: '', resource: 'configmaps', namespace: 'default', name: 'counter' };
+    const { body: plan } = await page.post<Reversion>('/api/revert/plan', { ...named, revision: mode?.point.revision });
+    assert.equal((await page.post('/api/revert', { offer: plan.offer })).status, 200);
+    assert.match((await page.get<ObjectView>('/api/object', { path: mode?.path ?? '' })).body.yaml, /"102"\n +mode: a/);
+  });
+
+  it('masks the values of a Secret in its changes and in the plan of a revert', async () => {
+    const metadata = { name: 'pin', namespace: 'default' };
+    for (const pin of ['T0xE', 'TkVX'])
+      await cluster.apply({ apiVersion: 'v1', kind: 'Secret', metadata, data: { pin } });
+    const changes = await page.get<Changes>('/api/changes', {
+      namespace: 'default',
+      since: '1',
+      filter: 'secrets/pin',
+    });
+    const [change] = changes.body.changes;
+    const plan = await page.post<Reversion>('/api/revert/plan', {
+      ...change,
+      path: undefined,
+      revision: change?.point.revision,
+    });
+    for (const { text } of [changes, plan])
+      assert.deepEqual([/T0xE|TkVX/.test(text), /\(changed\)/.test(text)], [false, true]);
   });
 
   it('limits each user to the permissions that the API server grants', async () => {
@@ -352,13 +411,15 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.equal((await jane.get('/api/namespaces')).text, 'null');
     assert.ok(tree.forbidden.includes('secrets') && !tree.forbidden.includes('configmaps'));
     const { body: history } = await jane.get<History>('/api/history', { path: SETTINGS });
-    const [now, before] = history.versions.map(({ resourceVersion }) => resourceVersion);
-    const restored = await jane.post<{ message: string }>('/api/restore', {
-      path: SETTINGS,
-      version: before,
-      seen: now,
-    });
-    assert.equal(restored.status, 403);
+    assert.equal(history.mayRevert, false);
+    const { body: seen } = await jane.get<Changes>('/api/changes', { namespace: 'default', since: '1' });
+    assert.deepEqual(
+      new Set(seen.changes.map(({ kind, action }) => `${kind} ${action}`)),
+      new Set(['ConfigMap undefined']),
+    );
+    const version = history.versions[1]?.resourceVersion;
+    const { body: plan } = await jane.post<Reversion>('/api/revert/plan', { path: SETTINGS, version });
+    const restored = await jane.post<{ message: string }>('/api/revert', { offer: plan.offer });
     assert.match(restored.body.message, /User "jane" cannot update resource "configmaps"/);
     const secret = '/api/v1/namespaces/default/secrets/one';
     for (const path of ['/api/history', '/api/object', '/api/diff'])
@@ -419,6 +480,23 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.equal((await page.get('/api/object', { path: SETTINGS, version: 'x' })).status, 400);
     assert.equal((await page.get('/api/object', { path: SETTINGS, version: '1' })).status, 404);
     assert.equal((await page.get('/api/object', { path: `${SETTINGS}-not` })).status, 404);
-    assert.equal((await page.post('/api/restore', 'x'.repeat(100_000))).status, 413);
+    assert.equal((await page.post('/api/revert', 'x'.repeat(100_000))).status, 413);
+    assert.equal((await page.post('/api/revert/plan', { resource: 'configmaps', name: 'settings' })).status, 400);
+  });
+
+  it('ends a session after twelve idle hours', async (t) => {
+    const real = Date.now;
+    let aheadMs = 0;
+    const idle = await Page.signIn(running.url, { token: JANES_TOKEN });
+    const statusAfter = async (hours: number, user: Page): Promise<number> => {
+      aheadMs += hours * 3_600_000;
+      // This path asks no API server, whose clock would move too.
+      return (await user.post('/api/revert')).status;
+    };
+    t.mock.method(Date, 'now', () => real() + aheadMs);
+    assert.deepEqual(
+      [await statusAfter(11, page), await statusAfter(2, idle), await statusAfter(0, page)],
+      [409, 401, 409],
+    );
   });
 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { restored } from '../../console/cluster/restore.ts';
+import { restored } from '../../console/cluster/revert.ts';
 import { type Found, treesOf } from '../../console/cluster/tree.ts';
 import { versionOf } from '../../console/cluster/version.ts';
 import type { TreeNode } from '../../console/page/contract.ts';
-import { needsLook } from '../../console/page/health.ts';
+import { worstOf } from '../../console/page/health.ts';
 import { writesVerdict } from '../../console/page/verdicts.ts';
 import { storeState } from '../../console/store/members.ts';
 import { changesBetween } from '../../kube-client/objects/changes.ts';
@@ -78,7 +78,7 @@ describe('the changes of a version', () => {
 it('a restored version has the identity of the existing object', () => {
   const old = object({ data: { a: '1' } }, '5', [{ manager: 'x' }]);
   const current = { metadata: { name: 'web', uid: 'u', resourceVersion: '9' } };
-  assert.deepEqual(restored(old, current, '9'), {
+  assert.deepEqual(restored(old, current), {
     data: { a: '1' },
     metadata: { name: 'web', uid: 'u', resourceVersion: '9' },
   });
@@ -110,8 +110,8 @@ it('marks objects that are not ready or have failed, but not completed ones', ()
     [{ Desired: '3', Current: '3', Ready: '3' }, false],
     [{ Desired: '3', Current: '3', Ready: '0' }, true],
   ] as const) {
-    assert.equal(needsLook(node(columns)), isMarked, JSON.stringify(columns));
-    assert.equal(needsLook(node({}, node(columns))), isMarked);
+    assert.equal(worstOf(node(columns)) > 0, isMarked, JSON.stringify(columns));
+    assert.equal(worstOf(node({}, node(columns))) > 0, isMarked);
   }
 });
 

@@ -32,7 +32,12 @@ export function chromium(): { readonly path: string; readonly env: NodeJS.Proces
 /** Chromium's sandbox does not run as root. The browser only opens local pages. */
 const FLAGS = ['--no-sandbox', '--disable-gpu'];
 
-/** A headless Chromium with one page, driven through its DevTools protocol over pipes. */
+const KEY_CODES = { Tab: 9, Enter: 13, Escape: 27, ArrowDown: 40 } as const;
+
+/** The text by which a test finds a control. */
+const NAME_OF = `(each) => (each.getAttribute('aria-label') ?? (each.labels?.[0] ?? each).textContent).trim()`;
+
+/** A headless Chromium, driven through its DevTools protocol over pipes. */
 export class Browser {
   readonly #process: ChildProcess;
   readonly #pending = new Map<number, (answer: Answer) => void>();
@@ -56,11 +61,30 @@ export class Browser {
 
   static async start(path: string, profile: string, env: NodeJS.ProcessEnv = process.env): Promise<Browser> {
     const browser = new Browser(path, profile, env);
-    const { targetId } = await browser.send<{ targetId: string }>('Target.createTarget', { url: 'about:blank' });
-    const attached = await browser.send<{ sessionId: string }>('Target.attachToTarget', { targetId, flatten: true });
-    browser.#session = attached.sessionId;
-    for (const domain of ['Page', 'Runtime', 'Log']) await browser.send(`${domain}.enable`);
+    await browser.#openTab();
     return browser;
+  }
+
+  /** Runs `work` in a new tab, closes that, and returns to the present one. */
+  async inOtherTab(work: () => Promise<void>): Promise<void> {
+    const first = this.#session;
+    const targetId = await this.#openTab();
+    try {
+      await work();
+    } finally {
+      this.#session = undefined;
+      await this.send('Target.closeTarget', { targetId });
+      this.#session = first;
+    }
+  }
+
+  async #openTab(): Promise<string> {
+    this.#session = undefined;
+    const { targetId } = await this.send<{ targetId: string }>('Target.createTarget', { url: 'about:blank' });
+    const attached = await this.send<{ sessionId: string }>('Target.attachToTarget', { targetId, flatten: true });
+    this.#session = attached.sessionId;
+    for (const domain of ['Page', 'Runtime', 'Log']) await this.send(`${domain}.enable`);
+    return targetId;
   }
 
   async send<T>(method: string, params: object = {}): Promise<T> {
@@ -82,6 +106,17 @@ export class Browser {
 
   open(url: string): Promise<void> {
     return this.send('Page.navigate', { url });
+  }
+
+  /** Reloads the page, and waits until the old one is gone. */
+  async reload(): Promise<void> {
+    await this.evaluate('isOld = true; location.reload()');
+    await this.until('!window.isOld');
+  }
+
+  /** Waits until an expression in the page is true. */
+  async until(expression: string): Promise<void> {
+    await eventually(expression, () => this.evaluate<boolean>(`Boolean(${expression})`), { timeoutMs: 60_000 });
   }
 
   /** The value of an expression in the page. */
@@ -108,27 +143,50 @@ export class Browser {
 
   /** Clicks the first button, link or summary that has this text or this accessible name. */
   async click(text: string): Promise<void> {
-    const find = `[...document.querySelectorAll('button, a, summary')].find((each) => (each.getAttribute('aria-label') ?? each.textContent).trim() === ${JSON.stringify(text)})`;
-    await eventually(
-      `there is "${text}"`,
-      async () => ((await this.evaluate(`${find} !== undefined`)) ? true : undefined),
-      {
-        timeoutMs: 60_000,
-      },
-    );
-    await this.evaluate(`${find}.click()`);
+    await this.evaluate(`${await this.#find(text)}.click()`);
   }
 
-  press(key: 'Tab' | 'Enter'): Promise<unknown> {
-    const code = {
-      key,
-      code: key,
-      windowsVirtualKeyCode: key === 'Tab' ? 9 : 13,
-      ...(key === 'Enter' && { text: '\r' }),
-    };
-    return this.send('Input.dispatchKeyEvent', { type: 'keyDown', ...code }).then(() =>
-      this.send('Input.dispatchKeyEvent', { type: 'keyUp', ...code }),
-    );
+  /** Clicks twice with the mouse at the place of such an element. `between` runs after the first click. */
+  async doubleClick(text: string, between = async (): Promise<void> => {}): Promise<void> {
+    const place = await this.evaluate<object>(`{
+      const element = ${await this.#find(text)};
+      element.scrollIntoView({ block: 'nearest' });
+      const { x, y, width, height } = element.getBoundingClientRect();
+      ({ x: x + width / 2, y: y + height / 2 });
+    }`);
+    for (const clickCount of [1, 2]) {
+      for (const type of ['mousePressed', 'mouseReleased'])
+        await this.send('Input.dispatchMouseEvent', { type, ...place, button: 'left', clickCount });
+      if (clickCount === 1) await between();
+    }
+  }
+
+  /** Presses Tab until such an element, or the input with this label, has the focus. */
+  async tabTo(text: string): Promise<void> {
+    await this.#find(text);
+    for (let presses = 0; presses < 100; presses++) {
+      if ((await this.evaluate(`(${NAME_OF})(document.activeElement)`)) === text) return;
+      await this.press('Tab');
+    }
+    throw new Error(`Tab does not reach "${text}"`);
+  }
+
+  /** Waits for an element, and returns the expression that finds it. */
+  async #find(text: string): Promise<string> {
+    const all = `[...document.querySelectorAll('button, a, summary, input, select')]`;
+    const find = `${all}.find((each) => (${NAME_OF})(each) === ${JSON.stringify(text)})`;
+    await this.until(find);
+    return find;
+  }
+
+  async press(key: keyof typeof KEY_CODES): Promise<void> {
+    const code = { key, code: key, windowsVirtualKeyCode: KEY_CODES[key], ...(key === 'Enter' && { text: '\r' }) };
+    for (const type of ['keyDown', 'keyUp']) await this.send('Input.dispatchKeyEvent', { type, ...code });
+  }
+
+  /** Types into the input that has the focus. */
+  type(text: string): Promise<void> {
+    return this.send('Input.insertText', { text });
   }
 
   async look(view: {

@@ -34,6 +34,7 @@ const CONSOLE_PATHS = [
   '/api/$',
   '/api/objects?namespace=$',
   '/api/deleted?namespace=$&since=$',
+  '/api/changes?namespace=$&since=1&filter=$',
   '/api/members?$',
   '/api/session?$',
 ].concat(
