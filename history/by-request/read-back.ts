@@ -5,7 +5,7 @@ import { sleep } from '../../io/timers.ts';
 import { readKinds } from '../../kube-client/kinds.ts';
 import { ownersOf } from '../forecast/model.ts';
 import { isKind } from '../objects.ts';
-import { type Item, isTerminating, settle } from '../undelete/item.ts';
+import { accountOf, type Item, isTerminating, settle } from '../undelete/item.ts';
 import { ClusterObjects, FORBIDDEN, objectOf } from './cluster-objects.ts';
 import { REQUEST_LIMITS } from './limits.ts';
 import type { Requests } from './requests.ts';
@@ -21,7 +21,13 @@ export async function readBack(
 ): Promise<void> {
   const written = items.filter(({ outcome }) => outcome === 'restored');
   if (written.length === 0) return;
-  const [kinds] = await Promise.all([readKinds(requests.api), sleep(nodeClock, REQUEST_LIMITS.readBackMs)]);
+  // No built-in controller deletes a single object that depends on no other.
+  const isAlone =
+    items.length === 1 && written.every((item) => item.owners.length === 0 && !accountOf(item, item.object));
+  const [kinds] = await Promise.all([
+    readKinds(requests.api),
+    sleep(nodeClock, isAlone ? 0 : REQUEST_LIMITS.readBackMs),
+  ]);
   await awaitBindings(requests, written);
   const cluster = new ClusterObjects(requests, kinds, { isMetadataEnough: true });
   await forEachBounded(written, REQUEST_LIMITS.concurrency, async (item) => {

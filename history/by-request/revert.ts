@@ -1,5 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { isEmpty } from '../../apiserver/apply/field-set.ts';
+import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { counted } from '../../base/counted.ts';
 import { type ApiAnswer, successOf } from '../../kube-client/client.ts';
 import { KUBE_CLIENT_LIMITS } from '../../kube-client/limits.ts';
@@ -10,6 +12,7 @@ import { StatusError } from '../../kube-client/status-error.ts';
 import { consequenceLines } from '../harms.ts';
 import type { Consequences, ObjectName, RevertPlan, RevertStep, UndeleteReport } from '../reports.ts';
 import { resourceText } from '../reports.ts';
+import { REVERT_MANAGER, revertedFields } from '../revert/undo.ts';
 import { collectionPath } from './requests.ts';
 
 type Parameters = Readonly<Record<string, string | undefined>>;
@@ -78,7 +81,6 @@ export async function performStep(cluster: PastCluster, step: RevertStep, option
 export const CHANGED: StepResult = { result: 'changed', notes: ['it has changed since the diff'] };
 
 const IMMUTABLE: StepResult = { result: 'failed', notes: ['it is immutable: delete it, and revert again'] };
-const MANAGER = 'keelson-revert';
 
 /** Identifies an object among those of a plan. */
 export const idOf = ({ group, resource, namespace, name }: ObjectName): string =>
@@ -132,7 +134,7 @@ async function write(
     if (answer.status === 404 && step.action === 'delete') return { result: 'done', notes: [] };
     if (answer.status !== 409 && answer.status !== 404) {
       if (answer.status === 422 && step.current?.['immutable'] === true) return IMMUTABLE;
-      const written = successOf(answer) as StoredObject;
+      const written = successOf(answer) as KubeObject;
       if (step.wanted !== undefined && !dryRun) await returnFields(cluster, step, written);
       return { result: 'done', notes: [] };
     }
@@ -145,15 +147,12 @@ async function write(
 }
 
 /** kube-apiserver gives the changed fields to the writer, with whom their managers' next apply would conflict. */
-async function returnFields({ api }: PastCluster, step: RevertStep, { metadata }: StoredObject): Promise<void> {
-  if (
-    !metadata.managedFields?.some(
-      ({ manager, fieldsV1 = {} }) => manager === MANAGER && Object.keys(fieldsV1 ?? {}).length > 0,
-    )
-  )
-    return;
+async function returnFields({ api }: PastCluster, step: RevertStep, written: KubeObject): Promise<void> {
+  if (isEmpty(revertedFields(written))) return;
   const { managedFields = [] } = objectsOf(step)[1].metadata;
-  const body = { metadata: { uid: metadata.uid, managedFields: managedFields.length > 0 ? managedFields : [{}] } };
+  const body = {
+    metadata: { uid: written.metadata?.uid, managedFields: managedFields.length > 0 ? managedFields : [{}] },
+  };
   const contentType = 'application/merge-patch+json';
   successOf(await api.send({ method: 'PATCH', path: pathOf(step), contentType, body, repeatable: true }));
 }
@@ -165,7 +164,7 @@ function send(cluster: PastCluster, step: RevertStep, dryRun: boolean): Promise<
   const { current, wanted } = step;
   const path = pathOf(step);
   if (wanted !== undefined) {
-    const query = `${revertQuery(MANAGER)}${dryRun ? '&dryRun=All' : ''}`;
+    const query = `${revertQuery(REVERT_MANAGER)}${dryRun ? '&dryRun=All' : ''}`;
     return cluster.api.send({ method: 'PUT', path: `${path}?${query}`, body: wanted });
   }
   const { uid, resourceVersion } = current?.metadata ?? {};

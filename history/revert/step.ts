@@ -18,7 +18,7 @@ import { findReassigned } from './assigned.ts';
 import { type Autoscalers, REPLICAS, type Scaler } from './autoscalers.ts';
 import { isOfRunningSet, replacedClaim } from './claims.ts';
 import { isProvisioned, usersOf, writerOfVersion } from './owners.ts';
-import { contentOf, undoChange } from './undo.ts';
+import { contentOf, undoChange, withFormerManagers } from './undo.ts';
 
 /** The changes to reverse. */
 export interface Period {
@@ -150,7 +150,13 @@ async function undoUpdates(
 ): Promise<Step> {
   const { definition } = place;
   const { manager } = period;
-  if (current === undefined || sameJson(contentOf(before), contentOf(after))) return UNCHANGED;
+  if (current === undefined) return UNCHANGED;
+  if (sameJson(contentOf(before), contentOf(after))) {
+    const wanted = sameJson(contentOf(before), contentOf(current)) ? withFormerManagers(before, current) : undefined;
+    return wanted
+      ? { ...step('update', 'an interrupted revert has yet to return its fields to their managers'), wanted }
+      : UNCHANGED;
+  }
   if (uidOf(current) !== uidOf(after)) return step('keep', 'it was replaced later');
   if (before.apiVersion !== current.apiVersion)
     return step('blocked', `it was stored as ${before.apiVersion}, and is now stored as ${current.apiVersion}`);

@@ -71,6 +71,22 @@ export function undoChange(
   return { object, controlled: walk.controlled, overwritten: walk.overwritten };
 }
 
+/** The field manager of a revert's updates. */
+export const REVERT_MANAGER = 'keelson-revert';
+
+/** Returns the fields that kube-apiserver has given to a revert. Keelson's API server gives it none. */
+export const revertedFields = (object: KubeObject): FieldSet =>
+  unionOf(storedManagers(object).flatMap(({ manager, fields }) => (manager === REVERT_MANAGER ? [fields] : [])));
+
+/** Returns an object whose reverted fields have their former managers again, or undefined if it has no such fields. */
+export function withFormerManagers(before: KubeObject, current: KubeObject): KubeObject | undefined {
+  const fields = revertedFields(current);
+  if (isEmpty(fields) || !isEmpty(revertedFields(before))) return undefined;
+  const object = { ...current, metadata: { ...current.metadata } };
+  setManagers(object, returnedFields(storedManagers(before), storedManagers(current), fields));
+  return object;
+}
+
 /** Returns the part of an object that a revert may change. Finalizers and owners belong to controllers. */
 export function contentOf({ status: _, metadata, ...rest }: KubeObject): KubeObject {
   const { labels, annotations } = metadata ?? {};

@@ -13,6 +13,7 @@ import { Archiver } from '../../backup/write/archiver.ts';
 import { diff, history, undelete } from '../../cli/past/commands.ts';
 import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
+import { startCluster } from '../../embed/index.ts';
 import { pastArchive } from '../../history/archive/spans.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { archiveOn, FIXTURE_KEY, fixtureKeys } from '../backup/kit.ts';
@@ -32,7 +33,7 @@ const CRD = 'apiextensions.k8s.io/customresourcedefinitions/orders.acme.io';
 const ETCD_ID = 0xabcn;
 const quiet = (): void => undefined;
 
-describe('history, diff and undelete --list on the archive of a followed etcd', () => {
+describe('history, diff and undelete on the archive of a followed etcd', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   const file = (name: string): string => join(folder.path, name);
   const openArchive = () => archiveOn(new FileStore(file('archive')), fixtureKeys('encrypted'));
@@ -53,7 +54,11 @@ describe('history, diff and undelete --list on the archive of a followed etcd', 
     const put = (path: string, object: object) => {
       const key = `/registry/${path}`;
       const [resource = '', ...rest] = path.split('/');
-      const json = JSON.stringify({ apiVersion: 'v1', metadata: { name: rest.at(-1), uid: path }, ...object });
+      const json = JSON.stringify({
+        apiVersion: 'v1',
+        metadata: { name: rest.at(-1), uid: path.replaceAll('/', '.') },
+        ...object,
+      });
       const value = encryptionOf(ENCRYPTION)({ group: '', resource }).toStorage(Buffer.from(json), key);
       return kv.put({ ...EMPTY_PUT_REQUEST, key, value });
     };
@@ -150,6 +155,27 @@ describe('history, diff and undelete --list on the archive of a followed etcd', 
     assert.match((await undelete([], { ...flags(), list: true })).text, advice);
   });
 
+  it('copies a decrypted Secret into another cluster, and shows first what a webhook changes', async (t) => {
+    const cluster = await startCluster({ nodes: 0 });
+    t.after(() => cluster.stop());
+    const values: unknown[] = [];
+    await cluster.addWebhook({
+      type: 'mutating',
+      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }],
+      handle: ({ object }) => {
+        values.push(object?.['data']);
+        Object.assign(object ?? {}, { data: { word: btoa('hull') } });
+      },
+    });
+    let plan = '';
+    const dialog = (answer: boolean) => ({ show: (text: string) => void (plan = text), confirm: async () => answer });
+    const options = { ...withKeys(), kubeconfig: cluster.kubeconfig, otherCluster: true };
+    await assert.rejects(undelete(['secret/db'], options, dialog(false)), /cancelled; nothing was written/);
+    assert.match(plan, /^to restore +default +secrets\/db +admission changes data.word$.*is NOT the recorded one/ms);
+    assert.match((await undelete(['secret/db'], options, dialog(true))).text, /^Restored 1 object/m);
+    assert.deepEqual(values.at(-1), { word: btoa('keel') });
+  });
+
   it('rejects flags that do not fit', async () => {
     for (const [options, message] of [
       [flags({ 'etcd-prefix': '/other' }), /no Kubernetes objects under \/other; check --etcd-prefix/],
@@ -172,7 +198,7 @@ describe('history, diff and undelete --list on the archive of a followed etcd', 
 
   it('reads a configured archive only if the server has no history, and is of the same cluster', async (t) => {
     let past: readonly [status: number, body: object] = [404, { kind: 'Status', details: {} }];
-    let uid = 'namespaces/kube-system';
+    let uid = 'namespaces.kube-system';
     const server = createServer(({ url = '' }, response) => {
       const [status, body] = url.startsWith('/keelson/') ? past : [200, { metadata: { uid } }];
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));

@@ -108,9 +108,21 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
 
       const to = await mark('shop');
       await site.helm('upgrade', 'cart', CHART, '-n', 'shop', '--set=size=2');
+      // This is how a revert leaves an object if it is killed before its second request.
+      await site.kubectl.ok([
+        'patch',
+        '-n',
+        'shop',
+        'cm/cart',
+        '--field-manager=keelson-revert',
+        '-p',
+        '{"data":{"size":"1"}}',
+      ]);
+      await reverted([], { to, namespace: 'shop', release: 'cart', deleteCreated: true });
+      await site.helm('upgrade', 'cart', CHART, '-n', 'shop', '--set=size=3');
       await reverted([], { to, namespace: 'shop', release: 'cart', deleteCreated: true });
       assert.equal((await get(site, '/api/v1/namespaces/shop/configmaps/cart')).data.size, '1');
-      await site.helm('upgrade', 'cart', CHART, '-n', 'shop', '--set=size=3');
+      await site.helm('upgrade', 'cart', CHART, '-n', 'shop', '--set=size=4');
       await site.kubectl.ok(['rollout', 'undo', 'deployment/web', '-n', 'shop']);
       const { spec } = await get(site, '/apis/apps/v1/namespaces/shop/deployments/web');
       assert.notEqual(spec.template.spec.containers[0].image, 'example/web:2');
