@@ -3,7 +3,18 @@ import type { Random } from '../base/random.ts';
 import { ArchiveError, isUnreadable } from './archive-error.ts';
 import { headOf, type Objects } from './chains.ts';
 import { type Codec, THREADED_CODEC } from './format/codec.ts';
-import { type Address, NO_OWNER, newSecret, type Secret, seal, unseal } from './format/envelope.ts';
+import {
+  type Address,
+  type ChunkPlace,
+  NO_OWNER,
+  newSecret,
+  type PlacedChunk,
+  type Secret,
+  seal,
+  unseal,
+  unsealChunk,
+  unsealPlaced,
+} from './format/envelope.ts';
 import type { ArchiveKey } from './format/keys.ts';
 import {
   type Base,
@@ -15,6 +26,7 @@ import {
   parseBase,
   parseFiles,
   parseGap,
+  parseIndex,
   parseRoot,
   parseSegment,
   parseTimeline,
@@ -187,6 +199,10 @@ export class Archive {
     return (await this.store.list(folderOf(number, 'gap'))).flatMap(parseGap);
   }
 
+  async indexes({ number }: Timeline): Promise<readonly Segment[]> {
+    return (await this.store.list(folderOf(number, 'index'))).flatMap(parseIndex);
+  }
+
   /** Returns the newest object of a timeline. */
   async head(timeline: Timeline): Promise<Point | undefined> {
     const bases = await this.bases(timeline);
@@ -218,6 +234,15 @@ export class Archive {
   async *read(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
     if (timeline.id === '') throw new ArchiveError('DAMAGED', `timeline ${timeline.number}: ${timeline.fault}`);
     yield* unseal({ name, owner: timeline.id }, content ?? this.store.get(name), this.#options);
+  }
+
+  /** Like `read`, with the places that `readChunk` takes. */
+  readPlaced({ id }: Timeline, name: string): AsyncGenerator<PlacedChunk, void> {
+    return unsealPlaced({ name, owner: id }, this.store.get(name), this.#options);
+  }
+
+  readChunk({ id }: Timeline, name: string, place: ChunkPlace): Promise<Buffer> {
+    return unsealChunk({ name, owner: id }, { place, get: (range) => this.store.get(name, range) }, this.#options);
   }
 
   readAll(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): Promise<readonly Buffer[]> {

@@ -81,6 +81,24 @@ export const ARCHIVE_LIMITS = {
   loggedCauses: 16,
 } as const;
 
+export const INDEX_LIMITS = {
+  /** The segments that one index describes, and their stored size. Changing these makes stored indexes useless. */
+  runSegments: 100,
+  runBytes: 8 * MIB,
+  /** How often the writer looks at its archiver's counts, the uploads that make it list, and its pause after a failure. */
+  checkMs: 1000,
+  dueBytes: 64 * MIB,
+  retryMs: 60_000,
+  /** The objects that are read at once. */
+  indexesAtOnce: 4,
+  sourcesAtOnce: 8,
+  /** The sources that a reader loads together, and those that it keeps. */
+  batchBytes: 16 * MIB,
+  cacheBytes: 64 * MIB,
+  /** A reader replays a span after it has read so many times its size. */
+  rereads: 3,
+} as const;
+
 export const CLOCK_LIMITS = {
   /** A smaller change of the clock, or difference between two members, is not a jump. */
   stepMs: 1000,
@@ -162,6 +180,8 @@ export const MIRROR_LIMITS = {
   reminderMs: 60_000,
   /** A connection to the metrics that is silent for this long is closed. */
   httpIdleMs: 120_000,
+  /** Each of the copy's caches, and its log in memory. It has no clients, and is rarely read. */
+  cacheBytes: 8 * MIB,
   /** The history that the copy keeps, and so each base. The log has every revision regardless. */
   historyMs: 300_000,
 } as const;

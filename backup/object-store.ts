@@ -5,6 +5,12 @@ export interface StoredObject {
 
 export type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
+/** The bytes from `start` up to, but without, `end`. */
+export interface ByteRange {
+  readonly start: number;
+  readonly end: number;
+}
+
 /** A flat set of immutable objects. Names are ASCII paths. Methods fail with ArchiveError UNAVAILABLE. */
 export interface ObjectStore {
   /**
@@ -12,8 +18,8 @@ export interface ObjectStore {
    * tolerates a store that replaces it instead.
    */
   put(name: string, content: Pieces): Promise<void>;
-  /** Streams an object. Errors: ArchiveError MISSING. */
-  get(name: string): AsyncIterable<Uint8Array>;
+  /** Streams an object, or a part of it that is not empty. Errors: ArchiveError MISSING. */
+  get(name: string, range?: ByteRange): AsyncIterable<Uint8Array>;
   /**
    * Returns the first `limit` objects, or all, whose names sort after `after`, in order. `prefix` is empty or ends with
    * a slash.

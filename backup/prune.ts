@@ -2,7 +2,7 @@ import { Ages, type TimelineBases } from './ages.ts';
 import type { Archive, Timeline } from './archive.ts';
 import { isUnreadable } from './archive-error.ts';
 import { isLater } from './chains.ts';
-import { type Base, folderOf, parseSegment, rootOf, type Segment, timelineName } from './format/names.ts';
+import { type Base, folderOf, indexName, parseSegment, rootOf, type Segment, timelineName } from './format/names.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import type { StoredObject } from './object-store.ts';
 import { findTimelines } from './read/plan.ts';
@@ -93,8 +93,12 @@ async function planTimeline(
   ]);
   const files = sets.slice(0, -ARCHIVE_LIMITS.fileSets).filter((set) => !needed.includes(set));
   const isEnded = last !== anchor;
+  const expired = (isEnded ? bases : bases.slice(0, bases.indexOf(anchor))).filter((base) => !kept.has(base));
+  const ofBases = new Set(bases.flatMap((base) => (expired.includes(base) ? [] : indexName(timeline.number, 0, base))));
+  const indexes = isRecorded(timeline) ? await archive.indexes(timeline) : [];
   const objects = [
-    ...(isEnded ? bases : bases.slice(0, bases.indexOf(anchor))).filter((base) => !kept.has(base)),
+    ...expired,
+    ...indexes.filter(({ name, index }) => !ofBases.has(name) && (isEnded || index <= anchor.index)),
     ...(await (isEnded ? archive.segments(timeline, 0) : listLogBefore(archive, timeline, anchor))),
     ...files.filter(({ timeMs }) => timeMs < anchor.timeMs),
   ];

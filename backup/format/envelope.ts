@@ -4,7 +4,7 @@ import { crc32 } from '../../base/crc32.ts';
 import type { Random } from '../../base/random.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
-import type { Pieces } from '../object-store.ts';
+import type { ByteRange, Pieces } from '../object-store.ts';
 import type { Codec } from './codec.ts';
 import { type ArchiveKey, KEY_BYTES } from './keys.ts';
 
@@ -19,6 +19,7 @@ const AT = { version: 8, cipher: 10, owner: 12, keyId: 20, salt: 28, checksum: 6
 const HEADER_BYTES = 64;
 const CIPHER = { none: 0, aes256Gcm: 1 } as const;
 const LAST = 2 ** 31;
+const CHECKSUM_BYTES = 4;
 
 /** The `owner` of a timeline's own record, which is read before the timeline's id is known. */
 export const NO_OWNER = '0'.repeat(16);
@@ -63,7 +64,7 @@ export async function* seal(
     header.set(secret.salt, AT.salt);
   }
   header.writeUInt32LE(crc32(header.subarray(0, AT.checksum)), AT.checksum);
-  const protection = protectionOf(header, name, secret?.key);
+  const protection = protectionOf(header, { name, key: secret?.key });
   yield [header];
   const framed = (chunk: Uint8Array, flag: number): readonly Uint8Array[] => {
     const prefix = uint32(chunk.length + flag);
@@ -73,6 +74,21 @@ export async function* seal(
   yield framed(Buffer.alloc(0), LAST);
 }
 
+/** The place of a chunk in an object. Its bytes begin with the four before it, which continue the checksum. */
+export interface ChunkPlace extends ByteRange {
+  readonly number: number;
+}
+
+export interface PlacedChunk {
+  readonly content: Buffer;
+  readonly place: ChunkPlace;
+}
+
+interface Opening {
+  readonly keys: readonly ArchiveKey[];
+  readonly codec: Codec;
+}
+
 /**
  * Yields the chunks of an object, each after it is verified. The object is complete only if the iteration ends.
  * Errors: ArchiveError DAMAGED, FOREIGN, KEY, NEWER, and those of `content`.
@@ -80,33 +96,77 @@ export async function* seal(
 export async function* unseal(
   address: Expected,
   content: AsyncIterable<Uint8Array>,
-  { keys, codec }: { readonly keys: readonly ArchiveKey[]; readonly codec: Codec },
+  opening: Opening,
 ): AsyncGenerator<Buffer, void> {
-  const { name } = address;
-  const reader = new ByteReader(name, content);
+  for await (const chunk of unsealPlaced(address, content, opening)) yield chunk.content;
+}
+
+/** Like `unseal`, with the place of each chunk. */
+export async function* unsealPlaced(
+  address: Expected,
+  stored: AsyncIterable<Uint8Array>,
+  opening: Opening,
+): AsyncGenerator<PlacedChunk, void> {
+  const reader = new ByteReader(address.name, stored);
   try {
-    const header = await reader.take(HEADER_BYTES);
-    const protection = protectionOf(header, name, checkHeader(header, address, keys));
-    const isCompressed = header.readUInt16LE(AT.version) > UNCOMPRESSED_FORMAT;
-    for (;;) {
-      const at = reader.offset;
-      const prefix = await reader.take(4);
-      const isLast = prefix.readUInt32LE() === LAST;
-      const sizeBytes = isLast ? 0 : prefix.readUInt32LE();
-      const body =
-        sizeBytes > ARCHIVE_LIMITS.maxChunkBytes
-          ? undefined
-          : protection.open(prefix, await reader.take(sizeBytes), await reader.take(protection.tagBytes));
-      const chunk = body && isCompressed && !isLast ? await codec.decompress(body).catch(() => undefined) : body;
-      if (chunk === undefined)
-        throw new ArchiveError('DAMAGED', `${name} is corrupted or was renamed: the chunk at byte ${at} is invalid`);
-      if (isLast) break;
-      yield chunk;
+    const next = chunkOpener(address, await reader.take(HEADER_BYTES), opening);
+    for (let number = 0; ; number++) {
+      const start = reader.offset - CHECKSUM_BYTES;
+      const content = await next(reader);
+      if (content === undefined) break;
+      yield { content, place: { number, start, end: reader.offset } };
     }
-    if (await reader.has(1)) throw new ArchiveError('DAMAGED', `${name} is corrupted: it has data after its end`);
+    if (await reader.has(1))
+      throw new ArchiveError('DAMAGED', `${address.name} is corrupted: it has data after its end`);
   } finally {
     await reader.close();
   }
+}
+
+/** Returns one verified chunk, but not the first, from two ranges of its object. Errors: as for `unseal`. */
+export async function unsealChunk(
+  address: Expected,
+  { place, get }: { readonly place: ChunkPlace; get(range: ByteRange): AsyncIterable<Uint8Array> },
+  opening: Opening,
+): Promise<Buffer> {
+  const head = new ByteReader(address.name, get({ start: 0, end: HEADER_BYTES }));
+  const body = new ByteReader(address.name, get(place));
+  try {
+    const [header, checksum] = await Promise.all([head.take(HEADER_BYTES), body.take(CHECKSUM_BYTES)]);
+    const after = { chunks: place.number, checksum: checksum.readUInt32LE() };
+    const content = await chunkOpener(address, header, { ...opening, after })(body);
+    // A response that is read to its end leaves its connection open.
+    await Promise.all([head.has(1), body.has(1)]);
+    if (content === undefined) throw new ArchiveError('DAMAGED', `${address.name} has no chunk ${place.number}`);
+    return content;
+  } finally {
+    await Promise.all([head.close(), body.close()]);
+  }
+}
+
+/** Returns the function that reads the next chunk, which is undefined at the end of the object. */
+function chunkOpener(
+  address: Expected,
+  header: Buffer,
+  { keys, codec, after }: Opening & { readonly after?: Progress },
+): (reader: ByteReader) => Promise<Buffer | undefined> {
+  const { name } = address;
+  const protection = protectionOf(header, { name, key: checkHeader(header, address, keys), after });
+  const isCompressed = header.readUInt16LE(AT.version) > UNCOMPRESSED_FORMAT;
+  return async (reader) => {
+    const at = reader.offset;
+    const prefix = await reader.take(4);
+    const isLast = prefix.readUInt32LE() === LAST;
+    const sizeBytes = isLast ? 0 : prefix.readUInt32LE();
+    const body =
+      sizeBytes > ARCHIVE_LIMITS.maxChunkBytes
+        ? undefined
+        : protection.open(prefix, await reader.take(sizeBytes), await reader.take(protection.tagBytes));
+    const chunk = body && isCompressed && !isLast ? await codec.decompress(body).catch(() => undefined) : body;
+    if (chunk === undefined)
+      throw new ArchiveError('DAMAGED', `${name} is corrupted or was renamed: the chunk at byte ${at} is invalid`);
+    return isLast ? undefined : chunk;
+  };
 }
 
 /** Returns the object's key, or undefined if it is not encrypted. */
@@ -140,11 +200,24 @@ interface Protection {
   open(prefix: Buffer, body: Buffer, tag: Buffer): Buffer | undefined;
 }
 
-function protectionOf(header: Buffer, name: string, key: Secret['key'] | undefined): Protection {
+/** What the protection needs to know of the earlier chunks, if they are not read. */
+interface Progress {
+  readonly chunks: number;
+  readonly checksum: number;
+}
+
+function protectionOf(
+  header: Buffer,
+  {
+    name,
+    key,
+    after,
+  }: { readonly name: string; readonly key: Secret['key'] | undefined; readonly after?: Progress | undefined },
+): Protection {
   const context = Buffer.concat([header.subarray(0, AT.checksum), utf8Bytes(name)]);
-  if (key === undefined) return checksummed(crc32(context));
+  if (key === undefined) return checksummed(after?.checksum ?? crc32(context));
   const salt = header.subarray(AT.salt, AT.checksum);
-  return encrypted(Buffer.from(hkdfSync('sha256', key.secret, salt, context, KEY_BYTES)));
+  return encrypted(Buffer.from(hkdfSync('sha256', key.secret, salt, context, KEY_BYTES)), after?.chunks ?? 0);
 }
 
 function checksummed(seed: number): Protection {
@@ -154,15 +227,15 @@ function checksummed(seed: number): Protection {
     return uint32(checksum);
   };
   return {
-    tagBytes: 4,
+    tagBytes: CHECKSUM_BYTES,
     seal: (prefix, chunk) => [chunk, next(prefix, chunk)],
     open: (prefix, body, tag) => (next(prefix, body).equals(tag) ? body : undefined),
   };
 }
 
 /** The STREAM construction (Hoang, Reyhanitabar, Rogaway, Vizár 2015): the nonce is a counter and a last-chunk flag. */
-function encrypted(objectKey: Buffer): Protection {
-  let counter = 0;
+function encrypted(objectKey: Buffer, firstChunk: number): Protection {
+  let counter = firstChunk;
   const nonce = (prefix: Buffer): Buffer => {
     const bytes = Buffer.alloc(12);
     bytes.writeUIntBE(counter++, 5, 6);

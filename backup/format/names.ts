@@ -41,7 +41,7 @@ export const rootOf = (timeline: number): string => `${digits(timeline, 8)}/`;
 
 export function folderOf(
   timeline: number,
-  kind: 'base' | 'log' | 'gap' | 'files' | 'succession' | 'left' | 'unused',
+  kind: 'base' | 'log' | 'gap' | 'files' | 'succession' | 'left' | 'unused' | 'index',
 ): string {
   return `${rootOf(timeline)}${kind}/`;
 }
@@ -57,6 +57,11 @@ export function segmentsFrom(timeline: number, index: number): string {
 
 export function segmentName(timeline: number, first: number, { index, timeMs, revision }: Point): string {
   return `${segmentsFrom(timeline, index)}-${digits(timeMs, 13)}-${revision}-${first}`;
+}
+
+/** `first` is 0 for the index of a base. */
+export function indexName(timeline: number, first: number, { index, timeMs, revision }: Point): string {
+  return `${folderOf(timeline, 'index')}${digits(index)}-${digits(timeMs, 13)}-${revision}-${first}`;
 }
 
 export function gapName(timeline: number, first: number, last: number): string {
@@ -81,7 +86,7 @@ export function parseTimeline({ name }: StoredObject): number[] {
 
 /** Returns the number of the timeline that has the object. */
 export function parseRoot({ name }: StoredObject): number[] {
-  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files|succession|left|unused)\//) ?? [];
+  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files|succession|left|unused|index)\//) ?? [];
 }
 
 export function parseBase(object: StoredObject): Base[] {
@@ -92,6 +97,13 @@ export function parseBase(object: StoredObject): Base[] {
 export function parseSegment(object: StoredObject): Segment[] {
   const [index, timeMs = 0, revision = 0, first = 0] =
     numbersIn(object.name, /^\d{8}\/log\/\d{12}\/(\d{16})-(\d{13})-(\d+)-(\d+)$/) ?? [];
+  return index === undefined ? [] : [{ ...object, index, timeMs, revision, first }];
+}
+
+/** An index is named as a segment is. */
+export function parseIndex(object: StoredObject): Segment[] {
+  const [index, timeMs = 0, revision = 0, first = 0] =
+    numbersIn(object.name, /^\d{8}\/index\/(\d{16})-(\d{13})-(\d+)-(\d+)$/) ?? [];
   return index === undefined ? [] : [{ ...object, index, timeMs, revision, first }];
 }
 

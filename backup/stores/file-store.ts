@@ -9,7 +9,14 @@ import { errnoOf } from '../../io/node/disk-error.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { TIMELINES } from '../format/names.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
-import { noRequests, type ObjectStore, type Pieces, type RequestCounts, type StoredObject } from '../object-store.ts';
+import {
+  type ByteRange,
+  noRequests,
+  type ObjectStore,
+  type Pieces,
+  type RequestCounts,
+  type StoredObject,
+} from '../object-store.ts';
 
 /** The folder of unfinished uploads. Those that a crash left are removed after this long without a write. */
 const PARTIAL = '.partial';
@@ -52,10 +59,11 @@ export class FileStore implements ObjectStore {
     });
   }
 
-  async *get(name: string): AsyncGenerator<Uint8Array, void> {
+  async *get(name: string, range?: ByteRange): AsyncGenerator<Uint8Array, void> {
     this.#requests.get++;
     try {
-      yield* createReadStream(join(this.#root, name), { highWaterMark: ARCHIVE_LIMITS.batchBytes });
+      const part = range && { start: range.start, end: range.end - 1 };
+      yield* createReadStream(join(this.#root, name), { ...part, highWaterMark: ARCHIVE_LIMITS.batchBytes });
     } catch (error) {
       if (errnoOf(error) !== 'ENOENT') throw unavailable(error);
       // An empty mount point does not prove that the object is absent.

@@ -1,5 +1,5 @@
 import { ArchiveError } from '../archive-error.ts';
-import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
+import type { ByteRange, ObjectStore, Pieces, StoredObject } from '../object-store.ts';
 
 /** Objects in memory, for tests and the simulator. */
 export class MemoryStore implements ObjectStore {
@@ -11,10 +11,10 @@ export class MemoryStore implements ObjectStore {
     if (!this.objects.has(name)) this.objects.set(name, Buffer.concat(pieces));
   }
 
-  async *get(name: string): AsyncGenerator<Uint8Array, void> {
+  async *get(name: string, range?: ByteRange): AsyncGenerator<Uint8Array, void> {
     const content = this.objects.get(name);
     if (content === undefined) throw new ArchiveError('MISSING', `${name} is missing`);
-    yield content;
+    yield content.subarray(range?.start, range?.end);
   }
 
   async list(prefix: string, after = '', limit?: number): Promise<readonly StoredObject[]> {

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/error-message.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
-import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
+import type { ByteRange, ObjectStore, Pieces, StoredObject } from '../object-store.ts';
 import { S3Client, type S3Options, type S3Request } from './s3-client.ts';
 import { mayHideAbsence, mayRejectCondition, S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
@@ -86,13 +86,14 @@ export class S3Store implements ObjectStore {
   }
 
   /** Streams an object. A download that breaks off continues where it stopped. */
-  async *get(name: string): AsyncGenerator<Uint8Array, void> {
-    let offset = 0;
+  async *get(name: string, range?: ByteRange): AsyncGenerator<Uint8Array, void> {
+    let offset = range?.start ?? 0;
     for (let failures = 0; ; failures++) {
-      const headers = offset === 0 ? {} : { range: `bytes=${offset}-` };
+      const isPart = offset > 0 || range !== undefined;
+      const headers = isPart ? { range: `bytes=${offset}-${range === undefined ? '' : range.end - 1}` } : {};
       try {
         const response = await this.#client.stream({ method: 'GET', key: this.#prefix + name, headers });
-        if (offset > 0 && response.statusCode !== 206) response.destroy(new Error('the server ignores ranges'));
+        if (isPart && response.statusCode !== 206) response.destroy(new Error('the server ignores ranges'));
         for await (const piece of response as AsyncIterable<Buffer>) {
           offset += piece.length;
           failures = 0;

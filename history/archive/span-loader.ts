@@ -1,9 +1,9 @@
 import { valueBuffer } from '../../apiserver/store/object-store.ts';
 import { RevisionTimes } from '../../apiserver/store/revision-times.ts';
-import type { Archive, Listing } from '../../backup/archive.ts';
+import type { Archive } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
-import { byFirst } from '../../backup/chains.ts';
 import type { Base, Point, Segment } from '../../backup/format/names.ts';
+import { type SpanPart, segmentsOf } from '../../backup/index/runs.ts';
 import { Replay } from '../../backup/read/replay.ts';
 import type { ReplayBackend, ReplaySpace } from '../../backup/read/replay-space.ts';
 import { assert } from '../../base/assert.ts';
@@ -25,13 +25,6 @@ const KEPT_SPANS = 2;
 const CHANGE_BYTES = 100;
 const KEY_BYTES = 150;
 const INDEX_SHARE = 1 / 2;
-
-/** A base and the log after it, up to `last`. */
-export interface SpanPart {
-  readonly listing: Listing;
-  readonly base: Base;
-  readonly last: Point;
-}
 
 /** A change without its value. A deletion has the size 0. */
 interface Row {
@@ -107,8 +100,9 @@ export class SpanLoader {
     await Promise.allSettled(dropped.map(async ([, replayed]) => (await replayed).backend.close()));
   }
 
-  async #replay({ listing, base, last }: SpanPart, signal: AbortSignal): Promise<Replayed> {
-    const segments = listing.segments.filter(({ index, first }) => index > base.index && first <= last.index);
+  async #replay(part: SpanPart, signal: AbortSignal): Promise<Replayed> {
+    const { listing, base, last } = part;
+    const segments = segmentsOf(part);
     const backend = await this.#space.open(segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, base.sizeBytes));
     const times = new RevisionTimes(Number.POSITIVE_INFINITY);
     times.add(base.revision, base.timeMs);
@@ -124,7 +118,7 @@ export class SpanLoader {
         memoryLimitBytes: this.#space.memoryLimitBytes,
         onBytes: () => signal.throwIfAborted(),
       });
-      for (const batch of batchesOf(byFirst(segments))) {
+      for (const batch of batchesOf(segments)) {
         await replay.run(batch, { isBeyond });
         await giveWay(signal);
       }

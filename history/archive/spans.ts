@@ -1,13 +1,17 @@
-import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
+import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
+import type { Archive, Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
-import { chainsOf } from '../../backup/chains.ts';
+import { spanPartsOf } from '../../backup/index/runs.ts';
 import { isOfStore } from '../../backup/mirror-lineage.ts';
 import { isRecorded } from '../../backup/recorded.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
-import type { ArchivedSpan, PastArchive } from '../span.ts';
+import type { ArchivedSpan, PastArchive, Span } from '../span.ts';
+import { IndexCache, openIndexedSpan } from './indexed-span.ts';
 import { openArchive } from './open.ts';
 import { replaySpace } from './replay-space.ts';
 import { SpanLoader } from './span-loader.ts';
+
+const LISTINGS_AT_ONCE = 8;
 
 /** Opens an archive for an API server, without contacting it. */
 export function openPastArchive(settings: ArchiveSettings): PastArchive & { close(): void } {
@@ -37,13 +41,27 @@ export function pastArchive(archive: Archive): PastArchive {
 /** Returns the spans of a lineage, oldest first, for one request. Errors: ArchiveError. */
 export async function listSpans(archive: Archive, lineage: readonly Timeline[]): Promise<readonly ArchivedSpan[]> {
   const loader = new SpanLoader(archive, replaySpace());
+  const cache = new IndexCache();
+  const listed: (readonly ArchivedSpan[])[] = [];
+  await forEachBounded([...lineage.entries()], LISTINGS_AT_ONCE, async ([i, timeline]) => {
+    const [listing, indexes] = await Promise.all([
+      archive.list(timeline),
+      isRecorded(timeline) ? archive.indexes(timeline) : undefined,
+    ]);
+    const stored = indexes && new Set(indexes.map(({ name }) => name));
+    listed[i] = spanPartsOf(listing).map((part) => ({
+      ...{ from: part.base.revision, to: part.last.revision, fromMs: part.base.timeMs, toMs: part.last.timeMs },
+      open(signal) {
+        const replay = (): Promise<Span> => loader.open(part, signal);
+        return stored === undefined ? replay() : openIndexedSpan(part, { archive, cache, stored, signal, replay });
+      },
+    }));
+  });
   let spans: readonly ArchivedSpan[] = [];
-  for (const timeline of lineage) {
+  for (const own of listed) {
     // A revision must name one state.
     const end = spans[0]?.from ?? Number.POSITIVE_INFINITY;
-    spans = spansOf(loader, await archive.list(timeline))
-      .filter(({ to }) => to < end)
-      .concat(spans);
+    spans = own.filter(({ to }) => to < end).concat(spans);
   }
   return spans;
 }
@@ -59,15 +77,4 @@ export function lineageOf(timeline: Timeline, all: readonly Timeline[]): readonl
     earlier.find(({ number }) => number === timeline.parent) ?? (isRecorded(timeline) ? earlier.at(-1) : undefined);
   const isContinued = parent?.cluster === timeline.cluster && parent.generation !== timeline.generation;
   return [timeline, ...(isContinued ? lineageOf(parent, all) : [])];
-}
-
-/** Returns one span from each base to the next. */
-function spansOf(loader: SpanLoader, listing: Listing): readonly ArchivedSpan[] {
-  return chainsOf(listing).flatMap(({ bases, end }) =>
-    bases.map((base, i): ArchivedSpan => {
-      const last = bases[i + 1] ?? end;
-      const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
-      return { ...bounds, open: (signal) => loader.open({ listing, base, last }, signal) };
-    }),
-  );
 }

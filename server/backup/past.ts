@@ -38,7 +38,7 @@ export async function openArchiveReader(archive: Archive, options: ReaderOptions
   const under = (prefix: string): AsyncIterable<KeyValue> => lastValues(last, prefix);
   const files = await newestFiles(archive, timeline);
   const { stored, recording, elsewhere } = await findStorage({ under }, { ...options, files });
-  if ((await firstOf(under(`${stored.prefix}/`))) === undefined)
+  if (recording === undefined && (await firstOf(under(`${stored.prefix}/`))) === undefined)
     throw new UsageError(`the archive has no Kubernetes objects under ${stored.prefix}; check --etcd-prefix`);
   const notes = [...unread, ...(elsewhere === '' ? [] : [`other stores and their archives have ${elsewhere}`])];
   return new ArchiveReader({ last, stored, recording, signal, notes });

@@ -11,6 +11,7 @@ export async function checkStore(store: ObjectStore): Promise<void> {
     await store.put(name, [Buffer.from('on'), Buffer.from('e')]);
   await store.put('t/log/1/a', [Buffer.from('another')]);
   assert.equal(String(await buffer(store.get('t/log/1/a'))), 'one');
+  assert.equal(String(await buffer(store.get('t/log/1/a', { start: 1, end: 2 }))), 'n');
   assert.deepEqual(await listed('t/log/'), ['t/log/1/a:3', 't/log/1/b:3', 't/log/2/c:3']);
   assert.deepEqual(await listed('t/log/', 't/log/1/a'), ['t/log/1/b:3', 't/log/2/c:3']);
 

@@ -1,5 +1,5 @@
 import { ArchiveError } from '../../../backup/archive-error.ts';
-import type { ObjectStore, Pieces, StoredObject } from '../../../backup/object-store.ts';
+import type { ByteRange, ObjectStore, Pieces, StoredObject } from '../../../backup/object-store.ts';
 import type { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import type { Prng } from '../../../base/prng.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -42,8 +42,8 @@ export class SimStore implements ObjectStore {
     });
   }
 
-  async *get(name: string): AsyncGenerator<Uint8Array, void> {
-    yield* await this.#request(async () => this.#objects.get(name));
+  async *get(name: string, range?: ByteRange): AsyncGenerator<Uint8Array, void> {
+    yield* await this.#request(async () => this.#objects.get(name, range));
   }
 
   list(prefix: string, after?: string, limit?: number): Promise<readonly StoredObject[]> {

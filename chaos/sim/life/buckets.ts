@@ -44,9 +44,9 @@ export class Buckets {
     const delay = (): Promise<void> => sleep(clock, delays.get(address) ?? 0);
     return {
       put: async (...args) => reach().put(...args),
-      async *get(name) {
+      async *get(name, range) {
         if (isSlow()) await delay();
-        yield* reach().get(name);
+        yield* reach().get(name, range);
       },
       list: async (...args) => (isSlow() ? delay().then(() => reach().list(...args)) : reach().list(...args)),
       remove: async (name) => reach().remove(name),
