@@ -37,6 +37,8 @@ export interface ArchiverOptions {
   readonly writer?: (() => TimelineWriter | undefined) | undefined;
   /** Reports whether uploads must wait, because the member is a copy that may not equal its source. */
   readonly isPaused?: () => boolean;
+  /** Reports whether a paused archiver will begin a timeline, which needs none of the entries so far. */
+  readonly dropsLog?: () => boolean;
   /** Sees every entry, and selects those that may wait for the next heartbeat. All others are urgent. */
   readonly renewals?: { mayWait(writes: EntryWrites): boolean };
   /** If set, the leader prunes the archive. */
@@ -67,6 +69,7 @@ export class Archiver {
   readonly #logger: Logger;
   readonly #limits: ArchiverLimits;
   readonly #isPaused: () => boolean;
+  readonly #dropsLog: () => boolean;
   readonly #needsKey: boolean;
   readonly #tail: Tail;
   readonly #backlog: Backlog;
@@ -103,6 +106,7 @@ export class Archiver {
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
     this.#pause = new Pause(clock, this.#closing.signal);
     this.#isPaused = isPaused ?? (() => false);
+    this.#dropsLog = options.dropsLog ?? (() => false);
     this.#needsKey = needsKey;
     this.#tail = predecessor === undefined ? new Tail(this.#mark(0), this.#limits) : predecessor.#tail.clone();
     this.#backlog = new Backlog(this.#limits);
@@ -247,7 +251,10 @@ export class Archiver {
         this.#tail.release(this.#position?.index ?? 0);
         this.#backlog.release(this.#position?.index ?? 0);
         this.#measure();
-      } else this.#requests.reject(notLeader());
+      } else {
+        this.#requests.reject(notLeader());
+        if (this.#dropsLog()) this.#tail.release(this.#tail.last.index);
+      }
       await this.#pause.wait(this.#pauseMs());
     }
     this.#requests.reject(notLeader());

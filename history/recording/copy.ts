@@ -1,7 +1,7 @@
 import { readJson, writeJson } from '../../apiserver/scheme/exact-json.ts';
 import { TransformError, type ValueTransformer } from '../../apiserver/store/encryption/transformer.ts';
 import { valueBuffer } from '../../apiserver/store/object-store.ts';
-import { pagesOf } from '../../backup/mirror-compare.ts';
+import { keyOf, pagesOf } from '../../backup/mirror-compare.ts';
 import { prefixEnd } from '../../base/bytes.ts';
 import { isSecret } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
@@ -91,12 +91,18 @@ export class Copy {
   /** Yields the current values under a prefix. Errors: StoreError, DiskError. */
   readonly under = (prefix: string): AsyncIterable<KeyValue> => valuesUnder(this.#member, prefix);
 
-  /** Yields the keys under a prefix with their objects, which are undefined if their encryption key is lost. */
-  async *objects(prefix: string): AsyncGenerator<readonly [string, StoredObject | undefined]> {
-    for await (const stored of this.under(prefix)) yield [stored.key, this.#decode(stored)];
+  /** Returns the current keys under a prefix. Errors: as for `under`. */
+  async keys(prefix: string): Promise<Set<string>> {
+    const keys = new Set<string>();
+    const range = { key: prefix, rangeEnd: prefixEnd(prefix), keysOnly: true };
+    for await (const { kvs } of pagesOf(storeOf(this.#member), range)) for (const { key } of kvs) keys.add(key);
+    return keys;
   }
 
-  #decode(stored: KeyValue): StoredObject | undefined {
+  /** Returns undefined if there is no such object, or if its encryption key is lost. Errors: as for `under`. */
+  async object(key: string): Promise<StoredObject | undefined> {
+    const stored = await keyOf(storeOf(this.#member), key);
+    if (stored === undefined) return undefined;
     try {
       return readJson(String(this.#transformer.fromStorage(valueBuffer(stored), stored.key).value)) as StoredObject;
     } catch (error) {

@@ -23,6 +23,8 @@ export const RECORDING_LIMITS = {
   /** With more unfinished writes of the copy, a watch ends, and continues later from its last event. */
   pendingWrites: 2000,
   pendingBytes: 32 * MIB,
+  /** The digests by which the renewals of about 50,000 Leases are recognized. */
+  leaseBytes: 16 * MIB,
   /** The size at which a transaction takes no further object, and its deadline. */
   batchKeys: 100,
   batchBytes: MIB,

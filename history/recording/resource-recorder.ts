@@ -1,6 +1,8 @@
+import { hash } from 'node:crypto';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import { objectPath, toKey } from '../../apiserver/store/keys.ts';
 import { OutOfStep } from '../../backup/mirror.ts';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Kind } from '../../kube-client/kinds.ts';
@@ -26,15 +28,10 @@ export interface ResourceParts {
   onChange(): void;
 }
 
-/** What the copy has of an object. */
-interface Stamp {
-  readonly uid: string | undefined;
-  readonly version: string;
-  /** Equal for two versions between which nothing is recorded. */
-  readonly content: string;
-}
+/** An object in its recorded form, and its key. */
+type Entry = readonly [key: string, object: StoredObject];
 
-const UNKNOWN: Stamp = { uid: undefined, version: '', content: '' };
+const LEASES = 'leases.coordination.k8s.io';
 const GONE = 410;
 /** After these, a list of the present would fail too. */
 const LASTING = [401, 403, 404, 429, NO_RESPONSE];
@@ -55,7 +52,9 @@ export class ResourceRecorder {
   kind: Kind;
   readonly #parts: ResourceParts;
   readonly #prefix: string;
-  readonly #stamps = new Map<string, Stamp>();
+  /** Only for Leases: the content of each in the copy. The next renewal of one that was evicted is recorded. */
+  readonly #leases: BoundedMap<string> | undefined;
+  #isReplacing: boolean;
   /** The resourceVersion from which a watch continues, or '' if a list is needed; and the one that the copy has. */
   #version: string;
   #savedVersion: string;
@@ -68,6 +67,8 @@ export class ResourceRecorder {
     this.kind = kind;
     this.#parts = parts;
     this.#prefix = prefix;
+    this.#leases = kind.resource === LEASES ? new BoundedMap(RECORDING_LIMITS.leaseBytes) : undefined;
+    this.#isReplacing = parts.isReplacing;
     this.#savedVersion = version;
     this.#version = version;
     this.#seenMs = parts.clock.wallMs();
@@ -75,10 +76,8 @@ export class ResourceRecorder {
 
   /** Records until the signal aborts. Errors: OutOfStep; those of the copy's reads. */
   async run(signal: AbortSignal): Promise<void> {
-    const { copy, clock, isReplacing, onLost } = this.#parts;
+    const { copy, clock, onLost } = this.#parts;
     const { retryMs, maxRetryMs } = RECORDING_LIMITS;
-    for await (const [key, object] of copy.objects(this.#prefix))
-      this.#stamps.set(key, object === undefined || isReplacing ? UNKNOWN : this.#stampOf(object));
     for (let failures = 0; !signal.aborted; ) {
       const startMs = clock.nowMs();
       try {
@@ -134,13 +133,13 @@ export class ResourceRecorder {
    * another history without an error. Returns false if the cluster does not have that state.
    */
   async #verify(signal: AbortSignal): Promise<boolean> {
-    const unlisted = new Set(this.#stamps.keys());
+    const unlisted = await this.#parts.copy.keys(this.#prefix);
     let differs = false;
     try {
       for await (const page of this.#parts.cluster.pages(this.kind, { version: this.#version, signal })) {
         if (page.version !== this.#version) return false;
-        for (const [key, object] of this.#recorded(page.objects))
-          differs ||= !unlisted.delete(key) || this.#stamps.get(key)?.content !== this.#stampOf(object).content;
+        const changed = await this.#findChanged(this.#recorded(page.objects), unlisted);
+        differs ||= changed.length > 0;
       }
     } catch (error) {
       if (error instanceof StatusError && !LASTING.includes(error.status)) return false;
@@ -152,47 +151,57 @@ export class ResourceRecorder {
 
   async #list(signal: AbortSignal): Promise<void> {
     const { cluster, copy } = this.#parts;
-    const unlisted = new Set(this.#stamps.keys());
+    const unlisted = await copy.keys(this.#prefix);
     let version = '';
     copy.commit(this.savePosition());
     for await (const page of cluster.pages(this.kind, { version: '', signal })) {
       version ||= page.version;
-      const objects = this.#recorded(page.objects);
-      for (const [key] of objects) unlisted.delete(key);
-      await copy.commitAll(objects.flatMap(([key, object]) => this.#put(key, object)));
+      const changed = await this.#findChanged(this.#recorded(page.objects), unlisted);
+      await copy.commitAll(changed.map(([key, object]) => copy.objectWrite(key, object)));
       await copy.settled();
     }
-    await copy.commitAll([...unlisted].flatMap((key) => this.#delete(key)));
+    await copy.commitAll([...unlisted].map((key) => ({ key })));
     if (version === '') throw new StatusError(NO_RESPONSE, 'the list has no resourceVersion');
+    this.#isReplacing = false;
     this.#version = version;
     copy.commit(this.savePosition());
   }
 
+  /** Returns the entries that the copy does not have in this form, and removes the keys of all from `unlisted`. */
+  async #findChanged(entries: readonly Entry[], unlisted: Set<string>): Promise<readonly Entry[]> {
+    const { copy } = this.#parts;
+    const isChanged = await Promise.all(
+      entries.map(async ([key, object]) => {
+        const old = unlisted.delete(key) && !this.#isReplacing ? await copy.object(key) : undefined;
+        const content = this.#contentOf(object);
+        this.#leases?.set(key, content);
+        if (old === undefined) return true;
+        const { uid, resourceVersion = '' } = object.metadata;
+        if (old.metadata.uid === uid && isEarlier(resourceVersion, old.metadata.resourceVersion ?? ''))
+          throw new OutOfStep(`one of the ${this.kind.resource} went back to an earlier version`);
+        return this.#contentOf(old) !== content;
+      }),
+    );
+    return entries.filter((_, i) => isChanged[i]);
+  }
+
   #apply({ type, object: seen }: WatchEvent): void {
+    const { copy, onChange } = this.#parts;
     const [[key, object] = []] = type === 'BOOKMARK' ? [] : this.#recorded([seen]);
-    const writes = key === undefined || !object ? [] : type === 'DELETED' ? this.#delete(key) : this.#put(key, object);
     this.#version = seen.metadata.resourceVersion ?? '';
-    if (writes.length === 0) return;
-    this.#parts.copy.commit([...writes, ...this.savePosition()]);
-    this.#parts.onChange();
+    if (key === undefined || !object || (type === 'MODIFIED' && this.#isRenewal(key, object))) return;
+    if (type === 'DELETED') this.#leases?.delete(key);
+    else this.#leases?.set(key, this.#contentOf(object));
+    copy.commit([type === 'DELETED' ? { key } : copy.objectWrite(key, object), ...this.savePosition()]);
+    onChange();
   }
 
-  #put(key: string, object: StoredObject): readonly Write[] {
-    const old = this.#stamps.get(key);
-    const stamp = this.#stampOf(object);
-    if (old?.uid === stamp.uid && isEarlier(stamp.version, old?.version ?? ''))
-      throw new OutOfStep(`one of the ${this.kind.resource} went back to an earlier version`);
-    if (old?.content === stamp.content) return [];
-    this.#stamps.set(key, stamp);
-    return [this.#parts.copy.objectWrite(key, object)];
-  }
-
-  #delete(key: string): readonly Write[] {
-    return this.#stamps.delete(key) ? [{ key }] : [];
+  #isRenewal(key: string, object: StoredObject): boolean {
+    return this.#leases !== undefined && this.#leases.get(key) === this.#contentOf(object);
   }
 
   /** Returns the keys and the recorded forms of the objects that are not left out. */
-  #recorded(objects: readonly StoredObject[]): readonly (readonly [string, StoredObject])[] {
+  #recorded(objects: readonly StoredObject[]): readonly Entry[] {
     return objects.flatMap((seen) => {
       const object = recordedForm(seen, this.#parts.omissions);
       const { namespace = '', name } = seen.metadata;
@@ -200,10 +209,10 @@ export class ResourceRecorder {
     });
   }
 
-  #stampOf(object: StoredObject): Stamp {
-    const { uid, resourceVersion: version = '' } = object.metadata;
-    const isLease = this.kind.resource === 'leases.coordination.k8s.io';
-    return { uid, version, content: isLease ? withoutRenewal(object) : `${uid} ${version}` };
+  /** Returns a text that is equal for two versions between which nothing is recorded. */
+  #contentOf(object: StoredObject): string {
+    const { uid, resourceVersion } = object.metadata;
+    return this.#leases === undefined ? `${uid} ${resourceVersion}` : hash('sha256', withoutRenewal(object), 'base64');
   }
 }
 

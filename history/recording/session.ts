@@ -15,6 +15,7 @@ import { openArchive, withArchive } from '../archive/open.ts';
 import type { RecordedCluster } from './cluster.ts';
 import { Copy } from './copy.ts';
 import { clusterName, KEY_FILE, type Omissions, type Recording, readRecording, transformerOf } from './format.ts';
+import { keepIndexed } from './indexer.ts';
 import { RECORDING_LIMITS } from './limits.ts';
 import { isNamedBy } from './omissions.ts';
 import { type ArchiveEnd, createCopy, discardCopy, findEnd, hasCopy, rejectRival } from './open-copy.ts';
@@ -83,6 +84,7 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
   const keys: Files = files.has(KEY_FILE) ? files : new Map([[KEY_FILE, randomBytes(KEY_BYTES)]]);
   let recording: Recording | undefined;
   let recorder: Recorder | undefined;
+  let isReplacing = false;
   const member = await startMember(config, copyIo());
   // It must be there before the member applies an entry, or the log has a gap.
   const archive = openArchive(options.archive, { writer: member });
@@ -99,7 +101,10 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
     // Any object records that the cluster had its state at that time. Without contact, only writes are uploaded.
     isPaused: () =>
       recorder?.mayBeArchived !== true || (!health.isCurrent && archiver.status().revision === member.machine.revision),
+    dropsLog: () => isReplacing && recorder?.mayBeArchived !== true,
   });
+  const closing = new AbortController();
+  const indexing = keepIndexed(archive, { archiver, logger, clock: nodeClock, signal: closing.signal });
   let isStale = false;
   try {
     await member.readBarrier(member.deadline());
@@ -109,7 +114,7 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
     isStale = !isNew && (isBehind || earlier?.generation !== end.timeline?.generation);
     if (isStale) return 'stale-copy';
     const lacksKey = archive.isEncrypted && keys !== files;
-    const isReplacing = options.isOutOfStep || lacksKey || !isDeepStrictEqual(earlier?.omissions, omissions);
+    isReplacing = options.isOutOfStep || lacksKey || !isDeepStrictEqual(earlier?.omissions, omissions);
     const generation = earlier === undefined || isNew || isReplacing ? randomUUID() : earlier.generation;
     recording = { release: '', unseen: [], ...earlier, generation, omissions };
     const interruption = earlier && describeInterruption(end, options);
@@ -124,8 +129,10 @@ export async function recordSession(options: SessionOptions): Promise<SessionEnd
     logger.warn({ reason: error.message }, 'listing all objects again, in a new timeline');
     return 'out-of-step';
   } finally {
+    closing.abort();
     await member.stop();
     await archiver.close();
+    await indexing;
     if (isStale) await discardCopy(config);
   }
 }
