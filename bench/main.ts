@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { ANY_CLUSTER_HELP, benchAnyCluster } from './any-cluster/main.ts';
 import { BACKUP_HELP, benchBackup } from './backup/main.ts';
 import { BASELINE_HELP, benchBaseline } from './baseline/main.ts';
 import { BURST_HELP, benchBurst } from './burst/main.ts';
@@ -101,6 +102,7 @@ function reportOf({ machine, loads, growth }: Results): string {
 }
 
 const COMMANDS = new Map([
+  ['any-cluster', { help: ANY_CLUSTER_HELP, run: benchAnyCluster }],
   ['backup', { help: BACKUP_HELP, run: benchBackup }],
   ['baseline', { help: BASELINE_HELP, run: benchBaseline }],
   ['burst', { help: BURST_HELP, run: benchBurst }],
