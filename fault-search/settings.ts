@@ -166,7 +166,7 @@ function parseForkFlags(texts: readonly string[], directory: string): Given {
 function forkReader(given: Given, note: Settings['note']): Settings['fork'] {
   let reading: Promise<ForkImage> | undefined;
   return async () => {
-    reading ??= import('../history/fork/sources.ts').then(({ readFork }) => readFork(given));
+    reading ??= import('../server/backup/fork.ts').then(({ readFork }) => readFork(given));
     const image = await reading;
     for (const text of image.notes) note(text);
     return image;

@@ -5,12 +5,27 @@ import type { ArchiveReader } from '../../history/archive/reader.ts';
 import { isArchivedCluster } from '../../history/by-request/identity.ts';
 import { REQUEST_LIMITS } from '../../history/by-request/limits.ts';
 import { ArchiveBehind, RequestSession } from '../../history/by-request/session.ts';
+import type { UndeleteReport } from '../../history/reports.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { sleep } from '../../io/timers.ts';
 import { printProgress } from '../../server/archive/progress.ts';
 import { sourceOf, withReader } from './archive.ts';
 import type { PastClient } from './client.ts';
-import type { Target, TargetOptions } from './target.ts';
+import type { SourceOptions } from './source.ts';
+
+export interface TargetOptions extends SourceOptions {
+  readonly otherCluster?: boolean;
+  /** A given flag with which no API server can plan. */
+  readonly needsArchive?: string | false | undefined;
+  /** Is asked before an undelete from an archive writes anything. */
+  readonly confirm?: ((plan: UndeleteReport) => Promise<void>) | undefined;
+}
+
+/** The cluster that a command changes. */
+export interface Target extends PastClient {
+  /** Set if the command plans from an archive, and writes by ordinary requests: the line that names the cluster. */
+  readonly title?: string;
+}
 
 /** Runs a command on a cluster, with its past from an archive. Errors: UsageError, StatusError, ArchiveError. */
 export async function withArchivedTarget<T>(

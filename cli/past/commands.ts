@@ -2,11 +2,12 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
 import { PAST_LIMITS } from '../../history/limits.ts';
 import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../history/reports.ts';
+import type { TargetOptions } from './archived-target.ts';
 import { type AllowOptions, allowParameter, momentParameter } from './client.ts';
 import { type Dialog, demandConsent, terminalDialog } from './dialog.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
 import { type SourceOptions, withSource } from './source.ts';
-import { type TargetOptions, withTarget } from './target.ts';
+import { withTarget } from './target.ts';
 
 export interface ReadOptions extends SourceOptions {
   readonly since?: string;

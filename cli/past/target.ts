@@ -1,23 +1,9 @@
 import { UsageError } from '../../config/usage-error.ts';
-import type { UndeleteReport } from '../../history/reports.ts';
 import { NO_HISTORY } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
+import type { Target, TargetOptions } from './archived-target.ts';
 import { type PastClient, withCluster } from './client.ts';
 import { archiveFlagOf, configuredArchive, type SourceOptions } from './source.ts';
-
-export interface TargetOptions extends SourceOptions {
-  readonly otherCluster?: boolean;
-  /** A given flag with which no API server can plan. */
-  readonly needsArchive?: string | false | undefined;
-  /** Is asked before an undelete from an archive writes anything. */
-  readonly confirm?: ((plan: UndeleteReport) => Promise<void>) | undefined;
-}
-
-/** The cluster that a command changes. */
-export interface Target extends PastClient {
-  /** Set if the command plans from an archive, and writes by ordinary requests: the line that names the cluster. */
-  readonly title?: string;
-}
 
 /**
  * Runs a command that writes. A flag makes it plan from an archive. So does an archive that a variable or the

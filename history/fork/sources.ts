@@ -22,7 +22,6 @@ import { type Flags, parseFlags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { type KubeContext, KubeconfigError, loadKubeconfig } from '../../kube-client/kubeconfig.ts';
-import { findStorage } from '../../server/backup/drill-objects.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import { type BackendValues, indexValues } from '../archive/current-values.ts';
@@ -48,11 +47,26 @@ const SOURCES: Readonly<Record<string, readonly string[]>> = {
   kubeconfig: ['context'],
 };
 
+/** What the caller knows about the objects in a store. */
+export interface StoreKnowledge {
+  /** How this machine's master stores them. It applies to a snapshot, unless a flag says otherwise. */
+  readonly local: Partial<CheckOptions>;
+  findStorage(
+    values: Pick<BackendValues, 'under'>,
+    known: { readonly files: Files; readonly given: Partial<CheckOptions> },
+  ): Promise<{
+    readonly stored: CheckOptions;
+    readonly release: string;
+    readonly isStated: boolean;
+    readonly recording: Recording | undefined;
+  }>;
+}
+
 /**
  * Reads the source that `FORK_SOURCE_FLAGS` name, and changes nothing. `local` has the prefix and keys for a
  * snapshot, unless flags name others. Errors: UsageError, ExitError, ArchiveError.
  */
-export async function readFork(given: Given, local: Partial<CheckOptions> = {}): Promise<ForkImage> {
+export async function readSource(given: Given, knowledge: StoreKnowledge): Promise<ForkImage> {
   const flags = parseFlags(FORK_SOURCE_FLAGS, given);
   const [source, second] = Object.keys(SOURCES).filter((name) => given.has(name));
   if (source === undefined || second !== undefined || given.get(source) === '')
@@ -60,9 +74,9 @@ export async function readFork(given: Given, local: Partial<CheckOptions> = {}):
   const idle = [...given.keys()].find((name) => ![source, 'keep-secrets', ...(SOURCES[source] ?? [])].includes(name));
   if (idle !== undefined) throw new UsageError(`--${idle} does not apply to this kind of source`);
   const builder = new ImageBuilder({ keepsSecrets: flags.get('keep-secrets') });
-  if (source === 'file') await readFile(flags, builder, local);
+  if (source === 'file') await readFile(flags, builder, knowledge);
   else if (source === 'kubeconfig') await readRunningCluster(readContext(flags), builder);
-  else await readArchive(given, builder);
+  else await readArchive(given, builder, knowledge);
   return builder.finish();
 }
 
@@ -70,13 +84,13 @@ export async function readFork(given: Given, local: Partial<CheckOptions> = {}):
  * Reads a saved fork or a snapshot into the builder. The file is never read as a kubeconfig, because that can name a
  * program to run.
  */
-async function readFile(flags: SourceFlags, builder: ImageBuilder, local: Partial<CheckOptions>): Promise<void> {
+async function readFile(flags: SourceFlags, builder: ImageBuilder, knowledge: StoreKnowledge): Promise<void> {
   const path = flags.get('file');
   try {
     const file = await nodeDisk.open(path, 'read');
     try {
       if (isSavedFork(await file.read(0, 2))) await readSavedFork(path, builder);
-      else await readStore(await currentValues(file), builder, { flags, files: new Map(), local });
+      else await readStore(await currentValues(file), builder, { ...knowledge, flags, files: new Map() });
     } finally {
       await file.close();
     }
@@ -95,7 +109,7 @@ function readContext(flags: SourceFlags): KubeContext {
   }
 }
 
-function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
+function readArchive(given: Given, builder: ImageBuilder, { findStorage }: StoreKnowledge): Promise<void> {
   const flags = parseFlags(FORK_SOURCE_FLAGS, given);
   const target = restorePoint(flags.get('at'), Date.now(), '--at');
   const settings = requiredArchive(parseFlags(BACKUP_VERIFY_FLAGS, givenOf(BACKUP_VERIFY_FLAGS, given)));
@@ -113,7 +127,7 @@ function readArchive(given: Given, builder: ImageBuilder): Promise<void> {
         const { point } = await restoreInto(plan, base, options);
         const atMs = target.type === 'time' ? target.timeMs : point.timeMs;
         const unseen = known?.filter(({ fromMs, toMs = atMs }) => fromMs <= atMs && atMs <= toMs);
-        await readStore(await indexValues(backend), builder, { flags, files, unseen });
+        await readStore(await indexValues(backend), builder, { findStorage, local: {}, flags, files, unseen });
       } finally {
         await backend.close();
       }
@@ -130,8 +144,8 @@ async function readStore(
     files,
     local,
     unseen,
-  }: {
-    readonly local?: Partial<CheckOptions>;
+    findStorage,
+  }: StoreKnowledge & {
     readonly flags: SourceFlags;
     readonly files: Files;
     readonly unseen?: readonly Period[] | undefined;

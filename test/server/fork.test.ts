@@ -10,9 +10,9 @@ import { at, type Json } from '../../apiserver/scheme/json.ts';
 import { checkForkFlags } from '../../embed/load-fork.ts';
 import type { ForkImage } from '../../history/fork/image.ts';
 import { encodeFork } from '../../history/fork/saved-file.ts';
-import { readFork } from '../../history/fork/sources.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { readFork } from '../../server/backup/fork.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { savedFork } from '../kit/saved-fork.ts';
 

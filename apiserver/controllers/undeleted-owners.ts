@@ -1,3 +1,4 @@
+import type { AdmissionPlugin } from '../admission/plugin.ts';
 import { isNotFound, unless } from '../controller-api/calls.ts';
 import { conflict } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -5,7 +6,6 @@ import { groupResource } from '../registry/object-meta.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { OwnerReference } from '../scheme/meta-v1.ts';
-import type { AdmissionPlugin } from './plugin.ts';
 
 /** The end of its user agent, and of its user name if it has a service account of its own. */
 const COLLECTOR = 'generic-garbage-collector';
