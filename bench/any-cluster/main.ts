@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { withArchive } from '../../history/archive/open.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
+import { untilHealthy } from '../../test/kit/etcd.ts';
 import type { Running } from '../../test/kit/process.ts';
 import { installClients } from '../clients.ts';
 import { anyText, notNegative, parseFlags, positives } from '../flags.ts';
@@ -80,13 +82,16 @@ const secondsText = (seconds = 0): string => `${seconds.toFixed(1)} s`;
 
 /** Starts the recorder, and reports its first backup. */
 async function record(site: Site): Promise<Running> {
-  const recorder = site.keelson('backup', 'follow', `--kubeconfig=${site.kubeconfig}`, `--data-dir=${copyOf(site)}`);
-  const cost = await measureCost(site.pids, (watch) => {
+  const url = `http://127.0.0.1:${await freePorts(1)}`;
+  const flags = [`--kubeconfig=${site.kubeconfig}`, `--data-dir=${copyOf(site)}`, `--listen-metrics-urls=${url}`];
+  const recorder = site.keelson('backup', 'follow', ...flags);
+  const cost = await measureCost(site.pids, async (watch) => {
     watch(recorder.pid);
-    return recorder.waitFor(/archived a base/, PATIENCE.timeoutMs);
+    await recorder.waitFor(/archived a base/, PATIENCE.timeoutMs);
+    await untilHealthy(url, recorder);
   });
-  const [, resources, failing] = /"resources":(\d+),"failing":(\d+)/.exec(recorder.errors()) ?? [];
-  print('Keelson: the first backup', cost, `${resources} resources, ${failing} failing`);
+  const [, resources] = /"resources":(\d+)/.exec(recorder.errors()) ?? [];
+  print('Keelson: the first backup', cost, `${resources} resources`);
   return recorder;
 }
 
