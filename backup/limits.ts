@@ -82,15 +82,17 @@ export const ARCHIVE_LIMITS = {
 } as const;
 
 export const INDEX_LIMITS = {
-  /** The segments that one index describes, and their stored size. Changing these makes stored indexes useless. */
+  /** The segments that one index describes, and their stored size. */
   runSegments: 100,
   runBytes: 8 * MIB,
   /** How often the writer looks at its archiver's counts, the uploads that make it list, and its pause after a failure. */
   checkMs: 1000,
   dueBytes: 64 * MIB,
   retryMs: 60_000,
+  /** The names in the first listing of a timeline. Those of a long log are not needed. */
+  firstNames: 200,
   /** The objects that are read at once. */
-  indexesAtOnce: 4,
+  indexesAtOnce: 8,
   sourcesAtOnce: 8,
   /** The sources that a reader loads together, and those that it keeps. */
   batchBytes: 16 * MIB,

@@ -12,7 +12,8 @@ export interface Codec {
 /** Each piece of output costs a call or a round trip to the thread pool, and several pieces cost a copy. */
 const PIECE_BYTES = ARCHIVE_LIMITS.batchBytes / 4;
 
-const compression = ({ length }: Uint8Array) => ({
+/** Returns Brotli's options for a chunk. */
+export const compression = ({ length }: Uint8Array) => ({
   params: {
     [constants.BROTLI_PARAM_QUALITY]: ARCHIVE_LIMITS.brotliQuality,
     [constants.BROTLI_PARAM_SIZE_HINT]: length,

@@ -2,20 +2,22 @@ import type { Listing } from '../archive.ts';
 import { byFirst, chainsOf } from '../chains.ts';
 import { type Base, indexName, type Point, type Segment } from '../format/names.ts';
 import { INDEX_LIMITS } from '../limits.ts';
+import type { IndexedListing } from './listing.ts';
 
 /** A base and the log after it, up to `last`. */
-export interface SpanPart {
-  readonly listing: Listing;
+export interface SpanPart<Listed extends Listing = Listing> {
+  readonly listing: Listed;
   readonly base: Base;
   readonly last: Point;
 }
 
-/** What one index describes: a base, or the entries of some segments from the end of one object up to `last`. */
+/** A base, or the entries from the end of one object up to `last`. A stored index may describe further entries. */
 export interface Run {
-  /** The name of its index, which need not exist. */
+  /** The name of its index. */
   readonly name: string;
+  readonly isStored: boolean;
   readonly after: Base | Segment;
-  /** Empty for the run of the base `after`. */
+  /** The segments from which a missing index is built. Empty for the run of the base `after`. */
   readonly segments: readonly Segment[];
   readonly last: Point;
   /** Unset if later segments will join it. */
@@ -23,7 +25,7 @@ export interface Run {
 }
 
 /** Returns one span from each base to the next, or to the end of its chain. */
-export function spanPartsOf(listing: Listing): readonly SpanPart[] {
+export function spanPartsOf<Listed extends Listing>(listing: Listed): readonly SpanPart<Listed>[] {
   return chainsOf(listing).flatMap(({ bases, end }) =>
     bases.map((base, i) => ({ listing, base, last: bases[i + 1] ?? end })),
   );
@@ -33,28 +35,39 @@ export function spanPartsOf(listing: Listing): readonly SpanPart[] {
 export const segmentsOf = ({ listing, base, last }: SpanPart): readonly Segment[] =>
   byFirst(listing.segments.filter(({ index, first }) => index > base.index && first <= last.index));
 
-export function baseRunOf({ listing, base }: SpanPart): Run {
-  return { name: indexName(listing.timeline.number, 0, base), after: base, segments: [], last: base, isComplete: true };
+export function baseRunOf({ listing, base }: SpanPart<IndexedListing>): Run {
+  const name = indexName(listing.timeline.number, 0, base);
+  return { name, isStored: listing.indexes.has(name), after: base, segments: [], last: base, isComplete: true };
 }
 
-/** Divides the log of a span by the names alone, so that its writer and its readers find the same runs. */
-export function logRunsOf(part: SpanPart): readonly Run[] {
+/** Divides the log of a span into its stored indexes, and runs of the other segments. */
+export function logRunsOf(part: SpanPart<IndexedListing>): readonly Run[] {
   const { listing, base, last: end } = part;
-  const isEnded = listing.bases.at(-1) !== base;
+  const listed = segmentsOf(part);
+  const isIndex = ({ name }: Segment): boolean => listing.indexes.has(name);
+  const segmentTo = new Map(listed.flatMap((each) => (isIndex(each) ? [] : [[each.index, each] as const])));
   const runs: Run[] = [];
   let after: Base | Segment = base;
   let segments: Segment[] = [];
-  let sizeBytes = 0;
-  for (const segment of segmentsOf(part)) {
-    if (segment.index <= (segments.at(-1) ?? after).index) continue;
-    sizeBytes += segment.sizeBytes;
-    const isFull = segments.push(segment) === INDEX_LIMITS.runSegments || sizeBytes >= INDEX_LIMITS.runBytes;
-    if (!isFull && segment.index < end.index) continue;
-    const last = segment.index > end.index ? end : segment;
-    const name = indexName(listing.timeline.number, after.index + 1, last);
-    runs.push({ name, after, segments, last, isComplete: isFull || isEnded });
-    if (segment.index >= end.index) break;
-    [after, segments, sizeBytes] = [segment, [], 0];
+  const endRun = (final: Segment, { isComplete }: Pick<Run, 'isComplete'>): void => {
+    const last = final.index > end.index ? end : final;
+    const name = isIndex(final) ? final.name : indexName(listing.timeline.number, after.index + 1, last);
+    runs.push({ name, isStored: isIndex(final), after, segments, last, isComplete });
+    [after, segments] = [segmentTo.get(final.index) ?? final, []];
+  };
+  for (const next of listed) {
+    const previous = segments.at(-1);
+    const reached = (previous ?? after).index;
+    if (next.index <= reached || reached >= end.index) continue;
+    if (!isIndex(next)) segments.push(next);
+    else if (previous !== undefined) endRun(previous, { isComplete: true });
+    if (isIndex(next) || isFull(segments)) endRun(next, { isComplete: true });
   }
+  const final = segments.at(-1);
+  if (final !== undefined) endRun(final, { isComplete: listing.bases.at(-1) !== base });
   return runs;
 }
+
+const isFull = (segments: readonly Segment[]): boolean =>
+  segments.length === INDEX_LIMITS.runSegments ||
+  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) >= INDEX_LIMITS.runBytes;

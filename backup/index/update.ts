@@ -1,7 +1,7 @@
 import type { Archive, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
-import { type Base, indexName } from '../format/names.ts';
 import { buildIndex } from './build.ts';
+import { listIndexed } from './listing.ts';
 import { baseRunOf, logRunsOf, spanPartsOf } from './runs.ts';
 
 /**
@@ -13,11 +13,9 @@ export async function updateIndexes(
   timeline: Timeline,
   { hasEnded }: { readonly hasEnded: boolean },
 ): Promise<void> {
-  const stored = new Set((await archive.indexes(timeline)).map(({ name }) => name));
-  const isIndexed = (base: Base): boolean => stored.has(indexName(timeline.number, 0, base));
-  const listing = await archive.list(timeline, (bases) => bases.findLast(isIndexed));
+  const listing = await listIndexed(archive, timeline);
   for (const run of spanPartsOf(listing).flatMap((part) => [baseRunOf(part), ...logRunsOf(part)])) {
-    if (stored.has(run.name) || !(run.isComplete || hasEnded)) continue;
+    if (run.isStored || !(run.isComplete || hasEnded)) continue;
     await archive.write(timeline, run.name, buildIndex(archive, timeline, run)).catch((error: unknown) => {
       if (!(error instanceof ArchiveError) || error.code === 'UNAVAILABLE') throw error;
     });

@@ -27,6 +27,8 @@ export async function applyRepair(
   // Entries that were missing before the repair must still be reported.
   const missing = holesOf(listing).map((hole) => ({ ...hole, name: '' }));
   for (const hole of holesOf({ ...kept, gaps: [...kept.gaps, ...missing] })) await archive.recordGap(source, hole);
+  // An index may describe either history.
+  for (const { name } of await archive.indexes(source)) await archive.store.remove(name);
   // The newest go first, so that the rest of a history stays linked to its base.
   const moved = histories.flatMap((history) => history.moved).sort((a, b) => b.index - a.index);
   for (const { name } of moved) await archive.store.remove(name);

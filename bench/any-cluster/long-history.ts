@@ -57,9 +57,11 @@ export async function growArchive(
     const copy = new Copy(member, identity);
     const changes = changesOf(copy, () => member.machine.revision);
     const writeSecond = async (): Promise<void> => {
+      isPaused = true;
       for (let i = 0; i < rate; i++) copy.commit((await changes.next()).value);
       await copy.settled();
       copy.failed.throwIfAborted();
+      isPaused = false;
     };
     const isArchived = (): boolean =>
       archiver.workingTimeline?.generation === generation && archiver.status().revision === member.machine.revision;
@@ -73,9 +75,8 @@ export async function growArchive(
       await until(isArchived, QUICKLY);
     }
     for (let i = 0; i < restarts; i++) {
-      isPaused = true;
       await writeSecond();
-      [generation, isPaused] = [randomUUID(), false];
+      generation = randomUUID();
       await until(isArchived, QUICKLY);
       await writeSecond();
       await until(isArchived, QUICKLY);

@@ -3,6 +3,7 @@ import { valueBuffer } from '../../apiserver/store/object-store.ts';
 import type { Archive } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { readSource, type Source } from '../../backup/index/build.ts';
+import type { IndexedListing } from '../../backup/index/listing.ts';
 import { countWhile, type Page } from '../../backup/index/page.ts';
 import { type Found, RunIndex } from '../../backup/index/run-index.ts';
 import { baseRunOf, logRunsOf, type Run, type SpanPart } from '../../backup/index/runs.ts';
@@ -29,8 +30,6 @@ export class IndexCache {
 export interface IndexedParts {
   readonly archive: Archive;
   readonly cache: IndexCache;
-  /** The names of the timeline's indexes. */
-  readonly stored: ReadonlySet<string>;
   readonly signal: AbortSignal;
   /** Opens the same span by a replay. */
   replay(): Promise<Span>;
@@ -46,7 +45,7 @@ const needsReplay = (error: unknown): boolean =>
  * Opens a span that reads only the segments and chunks with the wanted values. A replay takes over when it has read more
  * than the whole span, or meets damage. Errors: those of the replay.
  */
-export async function openIndexedSpan(part: SpanPart, parts: IndexedParts): Promise<Span> {
+export async function openIndexedSpan(part: SpanPart<IndexedListing>, parts: IndexedParts): Promise<Span> {
   const reader = new IndexedReader(part, parts);
   try {
     await reader.loadLog();
@@ -83,7 +82,7 @@ export async function openIndexedSpan(part: SpanPart, parts: IndexedParts): Prom
 }
 
 class IndexedReader implements Omit<Span, 'source' | 'from' | 'to'> {
-  readonly #part: SpanPart;
+  readonly #part: SpanPart<IndexedListing>;
   readonly #parts: IndexedParts;
   readonly #log: RunIndex[] = [];
   #logPages: readonly Page[] = [];
@@ -92,7 +91,7 @@ class IndexedReader implements Omit<Span, 'source' | 'from' | 'to'> {
   /** How much more may be read of the sources. */
   #creditBytes = 0;
 
-  constructor(part: SpanPart, parts: IndexedParts) {
+  constructor(part: SpanPart<IndexedListing>, parts: IndexedParts) {
     this.#part = part;
     this.#parts = parts;
   }
@@ -105,16 +104,19 @@ class IndexedReader implements Omit<Span, 'source' | 'from' | 'to'> {
   }
 
   timeOf(revision: number): number | undefined {
-    if (revision <= this.#part.base.revision) return undefined;
-    const page = this.#logPages.find((each) => each.revision(each.count - 1) >= revision);
+    if (revision <= this.#part.base.revision || revision > this.#part.last.revision) return undefined;
+    const page = this.#logPages.find(({ lastRevision }) => lastRevision >= revision);
     return page?.timeMs(countWhile(page.count, (i) => page.revision(i) < revision));
   }
 
   revisionAt(timeMs: number): number | undefined {
+    const { base, last } = this.#part;
     // The clock may have gone back, so the times are not sorted.
-    for (const page of this.#logPages.toReversed())
-      for (let i = page.count - 1; i >= 0; i--) if (page.timeMs(i) <= timeMs) return page.revision(i);
-    const { base } = this.#part;
+    const page = this.#logPages.findLast(({ leastTimeMs }) => leastTimeMs <= timeMs);
+    let i = (page?.count ?? 0) - 1;
+    while (page !== undefined && page.timeMs(i) > timeMs) i--;
+    const revision = Math.min(page?.revision(i) ?? 0, last.revision);
+    if (revision > base.revision) return revision;
     return base.timeMs <= timeMs ? base.revision : undefined;
   }
 
@@ -147,14 +149,14 @@ class IndexedReader implements Omit<Span, 'source' | 'from' | 'to'> {
   }
 
   async #load(run: Run): Promise<RunIndex> {
-    const { archive, stored, signal } = this.#parts;
+    const { archive, signal } = this.#parts;
     const onBytes = (sizeBytes: number): void => {
       signal.throwIfAborted();
       this.#freeBytes -= sizeBytes;
       if (this.#freeBytes < 0) throw new TooCostly();
     };
     const { timeline } = this.#part.listing;
-    const index = await RunIndex.load(archive, run, { timeline, isStored: stored.has(run.name), onBytes });
+    const index = await RunIndex.load(archive, run, { timeline, onBytes });
     this.#creditBytes += index.sources.reduce((sum, { sizeBytes }) => sum + INDEX_LIMITS.rereads * sizeBytes, 0);
     return index;
   }

@@ -1,7 +1,8 @@
 import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
-import type { Archive, Timeline } from '../../backup/archive.ts';
+import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
-import { spanPartsOf } from '../../backup/index/runs.ts';
+import { listIndexed } from '../../backup/index/listing.ts';
+import { type SpanPart, spanPartsOf } from '../../backup/index/runs.ts';
 import { isOfStore } from '../../backup/mirror-lineage.ts';
 import { isRecorded } from '../../backup/recorded.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
@@ -44,18 +45,13 @@ export async function listSpans(archive: Archive, lineage: readonly Timeline[]):
   const cache = new IndexCache();
   const listed: (readonly ArchivedSpan[])[] = [];
   await forEachBounded([...lineage.entries()], LISTINGS_AT_ONCE, async ([i, timeline]) => {
-    const [listing, indexes] = await Promise.all([
-      archive.list(timeline),
-      isRecorded(timeline) ? archive.indexes(timeline) : undefined,
-    ]);
-    const stored = indexes && new Set(indexes.map(({ name }) => name));
-    listed[i] = spanPartsOf(listing).map((part) => ({
-      ...{ from: part.base.revision, to: part.last.revision, fromMs: part.base.timeMs, toMs: part.last.timeMs },
-      open(signal) {
-        const replay = (): Promise<Span> => loader.open(part, signal);
-        return stored === undefined ? replay() : openIndexedSpan(part, { archive, cache, stored, signal, replay });
-      },
-    }));
+    const replay = async (part: SpanPart, signal: AbortSignal): Promise<Span> =>
+      loader.open({ ...part, listing: await archive.list(timeline, () => part.base) }, signal);
+    listed[i] = isRecorded(timeline)
+      ? spansOf(await listIndexed(archive, timeline), (part, signal) =>
+          openIndexedSpan(part, { archive, cache, signal, replay: () => replay(part, signal) }),
+        )
+      : spansOf(await archive.list(timeline), (part, signal) => loader.open(part, signal));
   });
   let spans: readonly ArchivedSpan[] = [];
   for (const own of listed) {
@@ -77,4 +73,15 @@ export function lineageOf(timeline: Timeline, all: readonly Timeline[]): readonl
     earlier.find(({ number }) => number === timeline.parent) ?? (isRecorded(timeline) ? earlier.at(-1) : undefined);
   const isContinued = parent?.cluster === timeline.cluster && parent.generation !== timeline.generation;
   return [timeline, ...(isContinued ? lineageOf(parent, all) : [])];
+}
+
+function spansOf<Listed extends Listing>(
+  listing: Listed,
+  open: (part: SpanPart<Listed>, signal: AbortSignal) => Promise<Span>,
+): readonly ArchivedSpan[] {
+  return spanPartsOf(listing).map((part) => {
+    const { base, last } = part;
+    const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
+    return { ...bounds, open: (signal) => open(part, signal) };
+  });
 }

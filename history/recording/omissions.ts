@@ -45,5 +45,5 @@ export function describeOmissions({ namespaces, resources, secretValues }: Omiss
     ...resources,
     ...(secretValues ? ['the values of Secrets'] : []),
   ];
-  return new Intl.ListFormat('en').format(parts);
+  return parts.length === 0 ? '' : new Intl.ListFormat('en').format(parts);
 }

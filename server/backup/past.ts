@@ -23,8 +23,8 @@ export interface ReaderOptions extends OutsideKnowledge {
  */
 export async function openArchiveReader(archive: Archive, options: ReaderOptions): Promise<ArchiveReader> {
   const { timeline: named, signal } = options;
-  const timelines = await archive.timelines();
-  const candidates = await findTimelines(archive, named);
+  const timelines = await findTimelines(archive);
+  const candidates = named === undefined ? timelines : await findTimelines(archive, named);
   const timeline = candidates.findLast((each) => named !== undefined || !isSplit(each));
   const lineage = timeline === undefined ? [] : named === undefined ? lineageOf(timeline, timelines) : [timeline];
   const others = timelines.filter(({ number }) => !lineage.some((each) => each.number === number));

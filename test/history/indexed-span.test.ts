@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { type Archive, collect, type Timeline } from '../../backup/archive.ts';
+import { rootOf } from '../../backup/format/names.ts';
 import { updateIndexes } from '../../backup/index/update.ts';
 import { INDEX_LIMITS } from '../../backup/limits.ts';
-import type { ByteRange } from '../../backup/object-store.ts';
+import type { ByteRange, StoredObject } from '../../backup/object-store.ts';
 import { planPruning, prune } from '../../backup/prune.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
@@ -22,6 +23,14 @@ const quiet = (): void => undefined;
 
 class WatchedStore extends MemoryStore {
   read: string[] = [];
+
+  /** Makes the log look longer than a page. */
+  override async list(prefix: string, after?: string, limit?: number): Promise<readonly StoredObject[]> {
+    const found = await super.list(prefix, after, limit);
+    if (limit !== INDEX_LIMITS.firstNames || prefix !== rootOf(1)) return found;
+    const others = found.filter(({ name }) => !name.includes('/log/'));
+    return Array.from({ length: limit }, (_, i) => others[i] ?? { name: `${prefix}log/`, sizeBytes: 0 });
+  }
 
   override get(name: string, range?: ByteRange): AsyncGenerator<Uint8Array, void> {
     this.read.push(`${name.split('/')[1]}${range === undefined ? '' : ' part'}`);
@@ -101,6 +110,11 @@ for (const kind of ['plain', 'encrypted'])
     );
     assert.ok(!store.read.includes('log'));
 
+    const early = (await archive.indexes(timeline)).filter(({ first }) => first > 0)[1];
+    await store.remove(early?.name ?? assert.fail());
+    assert.deepEqual(await readAll(archive, timeline), replayed);
+    await updateIndexes(archive, timeline, { hasEnded: true });
+    assert.ok(store.objects.has(early?.name ?? ''));
     for (const { name } of await archive.indexes(timeline)) store.objects.get(name)?.fill(0, 80);
     assert.deepEqual(await readAll(archive, timeline), replayed);
     const none = { allMs: 0, daily: 0, monthly: 0 };
@@ -118,4 +132,17 @@ test('a reader reports a damaged segment that its index names', async () => {
   await updateIndexes(archive, timeline, { hasEnded: true });
   store.objects.get((await archive.segments(timeline, 0)).at(50)?.name ?? '')?.fill(0, 80);
   await assert.rejects(readAll(archive, timeline), { code: 'DAMAGED' });
+});
+
+test('an index may reach across a base that was uploaded after it', async () => {
+  const store = new MemoryStore();
+  const archive = archiveOn(store);
+  const timeline = await record(archive);
+  const replayed = await readAll(archive, { ...timeline, cluster: 'a store' });
+  const name = (await archive.bases(timeline)).at(-1)?.name ?? '';
+  const late = store.objects.get(name) ?? assert.fail();
+  await store.remove(name);
+  await updateIndexes(archive, timeline, { hasEnded: true });
+  await store.put(name, [late]);
+  assert.deepEqual(await readAll(archive, timeline), replayed);
 });
