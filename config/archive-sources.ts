@@ -9,15 +9,15 @@ const NAMES = ['backup-url', 'backup-key-file', 'etcd-prefix', 'encryption-provi
 
 /**
  * Adds the archive that the variables or the configuration file name to a command's flags, as far as `table` has those
- * settings. With --backup-url it adds nothing, because the configured keys may be those of another archive.
+ * settings. It adds nothing beside the --backup-url of another archive, whose keys may differ.
  * Errors: UsageError for a bad file.
  */
 export function withConfiguredArchive(given: Given, table: Table, environment: Environment = process.env): Given {
-  if (given.has('backup-url')) return given;
   const rows = Object.fromEntries(Object.entries(table).filter(([name]) => NAMES.includes(name)));
   const path = findReadableConfigFile(environment);
   const inFile = path === undefined ? [] : readSettingsFile(rows, path).inputs;
   const inputs = [...inFile, ...readVariables(Object.keys(rows), environment, 'KEELSON')];
   const configured = new Map(inputs.map(({ name, text }) => [name, text]));
-  return configured.has('backup-url') ? new Map([...configured, ...given]) : given;
+  const url = configured.get('backup-url');
+  return url !== undefined && url === (given.get('backup-url') ?? url) ? new Map([...configured, ...given]) : given;
 }

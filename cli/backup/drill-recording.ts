@@ -4,7 +4,7 @@ import { counted } from '../../base/counted.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { withArchive } from '../../history/archive/open.ts';
 import type { ArchiveReader } from '../../history/archive/reader.ts';
-import { NO_VALUES } from '../../history/by-request/review.ts';
+import { NO_VALUES } from '../../history/by-request/omissions.ts';
 import { RequestSession } from '../../history/by-request/session.ts';
 import { emptyImage } from '../../history/fork/image.ts';
 import { resourceText, type UndeleteReport } from '../../history/reports.ts';
@@ -18,6 +18,7 @@ import type { DrillSettings } from '../flags/drill-options.ts';
 
 /** No webhook's server starts in the local cluster, so a failure there does not pass. */
 const STALL_MS = 10_000;
+const UNCHECKED = 'the drill cannot check objects that need a conversion webhook';
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
 /** The result of a recording's restore into an empty cluster. */
@@ -60,7 +61,9 @@ async function restore(reader: ArchiveReader, revision: number): Promise<Recordi
     return {
       restored: objects.filter(({ outcome }) => outcome === 'restored').length,
       problems: summarize(byCause.get(false)),
-      warnings: summarize(byCause.get(true)),
+      warnings: summarize(
+        byCause.get(true)?.map((one) => (converted.includes(resourceText(one)) ? { ...one, notes: [UNCHECKED] } : one)),
+      ),
     };
   } finally {
     api.close();

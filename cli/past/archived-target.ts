@@ -1,3 +1,4 @@
+import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import type { Given } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -17,6 +18,8 @@ export interface TargetOptions extends SourceOptions {
   readonly otherCluster?: boolean;
   /** A given flag with which no API server can plan. */
   readonly needsArchive?: string | false | undefined;
+  /** Whether to print a line before the first write of an undelete. */
+  readonly announces?: boolean;
   /** Is asked before an undelete from an archive writes anything. */
   readonly confirm?: ((plan: UndeleteReport) => Promise<void>) | undefined;
 }
@@ -52,7 +55,7 @@ export async function withArchivedTarget<T>(
 async function targetOf(
   client: PastClient,
   reader: ArchiveReader,
-  { otherCluster, confirm, mayWait }: TargetOptions & { readonly mayWait: boolean },
+  { otherCluster, confirm, mayWait, announces }: TargetOptions & { readonly mayWait: boolean },
 ): Promise<Target> {
   const { api, namespace } = client;
   const url = printable(api.urls[0] ?? '');
@@ -64,7 +67,15 @@ async function targetOf(
   }
   const isOther = isSame !== true;
   const onWait = (text: string): void => printProgress(printable(text));
-  const session = new RequestSession(reader, api, { isOther, confirm, mayWait, onWait });
+  const onStart = (count: number): void =>
+    printProgress(`Writing ${counted(count, 'object')} to ${url}. If this is interrupted, repeat the command.`);
+  const session = new RequestSession(reader, api, {
+    isOther,
+    confirm,
+    mayWait,
+    onWait,
+    onStart: announces ? onStart : undefined,
+  });
   const source = sourceOf(reader, namespace);
   return {
     api,

@@ -15,7 +15,7 @@ export interface ReadOptions extends SourceOptions {
   readonly status?: boolean;
 }
 
-export interface UndeleteOptions extends Omit<TargetOptions, 'confirm' | 'needsArchive'>, AllowOptions {
+export interface UndeleteOptions extends Omit<TargetOptions, 'confirm' | 'needsArchive' | 'announces'>, AllowOptions {
   readonly all?: boolean;
   readonly yes?: boolean;
   readonly at?: string;
@@ -74,7 +74,10 @@ export async function undelete(
   if (!isAtPoint && at !== undefined) throw new UsageError('--at needs an object; to select by time, use --since');
   if (list) {
     const deleted = await withSource(options, ({ ask }) => ask('deleted', selection));
-    return { ...deletedOutput(deleted as DeletedReport), isComplete: true };
+    const { objects, notes } = deleted as DeletedReport;
+    // The report also has the other deleted namespaces.
+    const inScope = objects.filter(({ namespace, name }) => [undefined, namespace || name].includes(options.namespace));
+    return { ...deletedOutput({ objects: inScope, notes }), isComplete: true };
   }
   let heading = '';
   const confirm = async (plan: UndeleteReport): Promise<void> => {
@@ -85,6 +88,7 @@ export async function undelete(
     {
       ...options,
       needsArchive: all ? '--all' : options.otherCluster && '--other-cluster',
+      announces: true,
       confirm: options.yes ? undefined : confirm,
     },
     async ({ ask, resolve, title }) => {

@@ -2,6 +2,7 @@ import { printable, printableProse } from '../../base/printable.ts';
 import { shell } from '../../base/shell-word.ts';
 import { describeUnsupported } from '../../base/version.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { REQUEST_LIMITS } from '../../history/by-request/limits.ts';
 import {
   CHANGED,
   compareAgain,
@@ -119,9 +120,13 @@ export function revert(
       ),
     );
     const rows = await perform(confirmed, { dryRun: false });
-    const end = title === undefined ? { until: momentOf(await planRevert(client, scope)) } : {};
+    // A recording has the time at which it received a change.
+    const end =
+      title === undefined
+        ? momentOf(await planRevert(client, scope))
+        : new Date(Date.now() + REQUEST_LIMITS.swapMs).toISOString();
     const remaining = withRejections(remainingOf(await compareAgain(client, parameters), options), rows);
-    const undo = commandText(words, undoOptions(words, options, { to: start, ...end }, rows));
+    const undo = commandText(words, undoOptions(words, options, { to: start, until: end }, rows));
     const lines = [
       ...rows.filter((row) => isWrite(row) && isBad(row)).flatMap((row) => rowLines({ ...row, changes: [] })),
       `Reverted ${share(rows)}.`,
@@ -201,8 +206,8 @@ function rowLines(row: Row): readonly string[] {
 /** A revert returns fields to their managers, so its own writes are selected by their period alone. */
 function undoOptions(
   words: readonly string[],
-  { manager: _, timeline: __, until: ___, ...options }: RevertOptions,
-  period: { readonly to: string; readonly until?: string },
+  { manager: _, timeline: __, ...options }: RevertOptions,
+  period: { readonly to: string; readonly until: string },
   rows: readonly Row[],
 ): RevertOptions {
   const allNamespaces = (words[0] ?? options.namespace ?? options.selector ?? options.release) === undefined;

@@ -13,6 +13,11 @@ export const REQUEST_LIMITS = {
   undelete: { objects: 250_000, bytes: 512 * MIB },
   /** A selection without a start searches this far back, as in a store's own history. */
   selectionMs: 600_000,
+  /** How much earlier a change of another resource may be recorded, and how long that takes after an interruption. */
+  swapMs: 1_000,
+  catchUpMs: 5_000,
+  /** The earlier UIDs that a restored object keeps. */
+  formerUids: 5,
   /** Objects that a plan tries in a dry run, to show what admission changes. */
   rehearsedObjects: 200,
   /** Creations that fail for a passing reason are repeated at this interval, until none has succeeded for `stallMs`. */
@@ -30,4 +35,6 @@ export const REQUEST_LIMITS = {
   /** How long a command waits for the archive to get a recent change, if the archive's end is not older than `staleMs`. */
   archiveLagMs: 12_000,
   staleMs: 90_000,
+  /** A recording that ends this long ago has stopped: it writes at least every 10 s. */
+  stoppedMs: 20_000,
 } as const;

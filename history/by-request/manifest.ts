@@ -1,5 +1,6 @@
 /** The form in which an archived object is created, and what must be written after that. */
 
+import type { CronJob } from '../../apiserver/api/batch/cron-job.ts';
 import type { Job } from '../../apiserver/api/batch/job.ts';
 import type { PersistentVolume } from '../../apiserver/api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../apiserver/api/core/persistent-volume-claim.ts';
@@ -15,8 +16,9 @@ import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { endOfJob } from '../forecast/finished-work.ts';
 import { isKind } from '../objects.ts';
 import { contentOf } from '../revert/undo.ts';
-import { accountOf, FORMER_UID, type Item, UNFINISHED } from '../undelete/item.ts';
+import { accountOf, type Item, UNFINISHED } from '../undelete/item.ts';
 import { REQUEST_LIMITS } from './limits.ts';
+import { addFormerUid } from './uids.ts';
 
 const JOB_LABELS = ['controller-uid', 'batch.kubernetes.io/controller-uid'];
 const BINDING = ['pv.kubernetes.io/bind-completed', 'pv.kubernetes.io/bound-by-controller'];
@@ -31,8 +33,7 @@ function remove(map: Record<string, string> | undefined, names: readonly string[
 }
 
 const RULES: Partial<Record<KnownKind['kind'], (object: never, item: Item) => void>> = {
-  Job: ({ metadata, spec }: Job, item) => {
-    if (statusOf(item) !== undefined) spec.suspend = true;
+  Job: ({ metadata, spec }: Job) => {
     if (spec.manualSelector) return;
     delete spec.selector;
     // A Job without labels gets those of its template, with the new UID.
@@ -57,23 +58,29 @@ const RULES: Partial<Record<KnownKind['kind'], (object: never, item: Item) => vo
   },
 };
 
+/** Without its status, a Job or CronJob would repeat work. */
+export const isSuspendedAtFirst = (item: Item): boolean =>
+  isKind(item, 'Job', 'CronJob') && statusOf(item) !== undefined;
+
 /** Returns the body of an item's creation, without owners. */
 export function manifestOf(item: Item): KubeObject {
   const object = copyObject(item.object);
   const { name, namespace, generateName, labels, annotations: old, finalizers } = metaOf(object);
-  const { [UNFINISHED]: _, ...annotations } = { ...old, [FORMER_UID + item.uid]: 'true' };
+  const { [UNFINISHED]: _, ...annotations } = old ?? {};
   object.metadata = { name: name ?? item.name, annotations };
   Object.assign(object.metadata, namespace && { namespace }, generateName && { generateName });
   Object.assign(object.metadata, labels && { labels }, finalizers && { finalizers });
+  addFormerUid(object, item.uid);
   if (item.definition.builtIn) {
     delete object['status'];
+    if (isSuspendedAtFirst(item)) (object as Job | CronJob).spec.suspend = true;
     RULES[item.definition.kind as KnownKind['kind']]?.(object as never, item);
   }
   return object;
 }
 
 /**
- * Returns the status that is written back: that of a custom resource, and the progress of a Job. The built-in
+ * Returns the status that is written back: that of a custom resource, and the progress of a Job or CronJob. The built-in
  * controllers derive every other one again.
  */
 export function statusOf(item: Item): JsonObject | undefined {
@@ -85,6 +92,7 @@ export function statusOf(item: Item): JsonObject | undefined {
     return succeeded ? { succeeded, ...(completedIndexes && { completedIndexes }) } : undefined;
   }
   const { status } = object;
+  if (isKind(item, 'CronJob')) return isObject(status) && Object.keys(status).length > 0 ? status : undefined;
   const isSeparate = !definition.builtIn && definition.subresources.some(({ name }) => name === 'status');
   return isSeparate && isObject(status) ? status : undefined;
 }

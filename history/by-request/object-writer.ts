@@ -11,7 +11,7 @@ import { isKind, type PastObjects } from '../objects.ts';
 import { addressChanges } from '../undelete/addresses.ts';
 import { hasHadUid, type Item, isTerminating, isUnfinished, settle, UNFINISHED_MANAGER } from '../undelete/item.ts';
 import { REQUEST_LIMITS } from './limits.ts';
-import { admissionNote, manifestOf, releaseRejected, soleManagerOf, statusOf } from './manifest.ts';
+import { admissionNote, isSuspendedAtFirst, manifestOf, releaseRejected, soleManagerOf, statusOf } from './manifest.ts';
 import type { Placed, Requests } from './requests.ts';
 import { isDefaultAccount, isPristine, isReservedFor } from './review.ts';
 import { rewriteUids } from './uids.ts';
@@ -57,16 +57,22 @@ export class ObjectWriter {
     const archived = copyObject(item.object);
     rewriteUids(archived, this.uids);
     const managedFields = metaOf(archived).managedFields?.filter(({ manager }) => manager !== UNFINISHED_MANAGER) ?? [];
-    const isResumed = isKind(item, 'Job') && statusOf(item) !== undefined;
+    if (isSuspendedAtFirst(item)) {
+      const spec = { suspend: (item.object as Job).spec.suspend ?? false };
+      await this.#update(item, () => this.#requests.patch(item, { spec }, { manager: UNFINISHED_MANAGER }));
+    }
     await this.#update(item, (current) => {
       const ownerReferences = mergedOwners(ownersOf(archived), current);
       const { uid = '', resourceVersion = '' } = current.metadata ?? {};
-      // An empty list would leave the managers as they are.
-      const metadata = { uid, managedFields: managedFields.length > 0 ? managedFields : [{}] };
-      return this.#requests.patch(item, {
-        metadata: ownerReferences === undefined ? metadata : { ...metadata, resourceVersion, ownerReferences },
-        ...(isResumed && { spec: { suspend: (item.object as Job).spec.suspend ?? false } }),
-      });
+      const metadata = {
+        uid,
+        // An empty list would leave the managers as they are.
+        managedFields: managedFields.length > 0 ? managedFields : [{}],
+        labels: this.#rewritten(item.object.metadata?.labels),
+        annotations: this.#rewritten(item.object.metadata?.annotations),
+        ...(ownerReferences && { resourceVersion, ownerReferences }),
+      };
+      return this.#requests.patch(item, { metadata });
     });
     this.#stored.delete(item);
     item.todo = 'nothing';
@@ -81,6 +87,13 @@ export class ObjectWriter {
       return this.#requests.patch(item, { metadata: { uid, resourceVersion, ownerReferences } });
     });
     this.#stored.delete(item);
+  }
+
+  /** Returns the entries that name restored objects, some of which were created after their holder. */
+  #rewritten(map: Readonly<Record<string, string>> = {}): JsonObject {
+    return Object.fromEntries(
+      Object.entries(map).flatMap(([name, old]) => (this.uids.has(old) ? [[name, this.uids.get(old) ?? old]] : [])),
+    );
   }
 
   /** Returns the stored object, or undefined if another one has its name. */

@@ -16,9 +16,8 @@ import { VALUES_OMITTED } from '../recording/format.ts';
 import type { Harm } from '../reports.ts';
 import { accountOf, hasController, hasEnded, type Item, isRoot, settle } from '../undelete/item.ts';
 import { isRoutine } from '../undelete/routine.ts';
+import { NO_VALUES } from './omissions.ts';
 import { isOfProvider } from './provider.ts';
-
-export const NO_VALUES = 'its values were not recorded';
 
 export interface Circumstances {
   readonly query: PastQuery;
@@ -41,6 +40,8 @@ export async function review(items: readonly Item[], circumstances: Circumstance
       isPristine(await query.objects.at(query.past.now, item))
     )
       Object.assign(item, { todo: 'create', outcome: 'restored', notes: [] });
+    if (isOther && item.outcome === 'exists' && isKind(item, 'Namespace') && item.name === 'default')
+      item.notes.push('its labels and annotations are not copied');
     if (item.todo !== 'create' && item.outcome !== 'conflict') continue;
     const reason = whyLeftOut(item, services) ?? (isOther ? whyLeftToCluster(item) : undefined);
     if (reason !== undefined) {
@@ -83,6 +84,8 @@ function whyLeftToCluster(item: Item): string | undefined {
 }
 
 function lossesOf(item: Item): readonly string[] {
+  if (isKind(item, 'Pod') && (item.object as Pod).spec.ephemeralContainers)
+    return ['it lacks its ephemeral containers'];
   if (accountOf(item, item.object) !== undefined) return ['it gets a new token, which its users need'];
   const isBalanced = isKind(item, 'Service') && (item.object as Service).spec.type === 'LoadBalancer';
   return isBalanced ? ['its load balancer is provisioned again, and may get another address'] : [];
@@ -95,6 +98,7 @@ async function reviewVolumes(items: readonly Item[], circumstances: Circumstance
   for (const volume of volumes.values()) {
     const object = volume.object as PersistentVolume;
     if (volume.todo !== 'create' || !isReclaimed(object)) continue;
+    volume.notes.length = 0;
     const last = isOther ? await query.objects.at({ ...query.past.now, revision: archiveEnd }, volume) : undefined;
     if (last?.metadata?.uid === volume.uid && last.metadata.deletionTimestamp === undefined) {
       object.spec.persistentVolumeReclaimPolicy = 'Retain';
@@ -103,7 +107,6 @@ async function reviewVolumes(items: readonly Item[], circumstances: Circumstance
       );
     } else settle(volume, 'skipped', 'its reclaim policy was Delete, so its disk is gone');
   }
-  const lost: Item[] = [];
   for (const claim of items) {
     const spec = isKind(claim, 'PersistentVolumeClaim') && (claim.object as Partial<PersistentVolumeClaim>).spec;
     if (claim.todo !== 'create' || !spec || !spec.volumeName || (await isAvailable(query, claim, volumes))) continue;
@@ -111,22 +114,30 @@ async function reviewVolumes(items: readonly Item[], circumstances: Circumstance
     if (allowed.includes('empty-claims')) {
       delete spec.volumeName;
       claim.notes.push(`${cause}, so it is empty`);
-    } else lost.push(skip(claim, cause));
+    } else skip(claim, cause);
   }
-  const byStem = groupBy(lost, ({ namespace, name }) => `${namespace}/${name.replace(/-\d+$/, '')}`);
-  for (const set of items.filter((item) => item.todo === 'create' && isKind(item, 'StatefulSet'))) {
-    const { volumeClaimTemplates: templates = [] } = (set.object as StatefulSet).spec;
-    const [claim] = templates.flatMap(
-      ({ metadata }) => byStem.get(`${set.namespace}/${metadata.name}-${set.name}`) ?? [],
-    );
-    if (claim !== undefined) skip(set, `its claim "${claim.name}" does not return`);
+  for (const [set, claims] of claimsOfSets(items)) {
+    const lost = claims.find(({ verdict }) => verdict?.harms?.includes('empty-claims'));
+    if (lost !== undefined) skip(set, `its claim "${lost.name}" does not return`);
   }
 }
 
-function skip(item: Item, cause: string): Item {
+/** Returns the claims of each StatefulSet that is to be created. It would replace those that it does not find. */
+export function claimsOfSets(items: readonly Item[]): ReadonlyMap<Item, readonly Item[]> {
+  const claims = items.filter((item) => isKind(item, 'PersistentVolumeClaim'));
+  const byStem = groupBy(claims, ({ namespace, name }) => `${namespace}/${name.replace(/-\d+$/, '')}`);
+  const claimsOf = ({ namespace, name, object }: Item): readonly Item[] =>
+    ((object as StatefulSet).spec.volumeClaimTemplates ?? []).flatMap(
+      ({ metadata }) => byStem.get(`${namespace}/${metadata.name}-${name}`) ?? [],
+    );
+  return new Map(
+    items.filter((item) => item.todo === 'create' && isKind(item, 'StatefulSet')).map((set) => [set, claimsOf(set)]),
+  );
+}
+
+function skip(item: Item, cause: string): void {
   item.verdict = { harms: ['empty-claims'] };
   settle(item, 'skipped', `${cause}, so ${harmText('empty-claims')}`);
-  return item;
 }
 
 /** Reports whether a claim's volume returns, or still waits for it. */

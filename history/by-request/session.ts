@@ -15,16 +15,15 @@ import { isKind, type Named, type ObjectDecoder } from '../objects.ts';
 import { allowedOf, isSet, momentOf } from '../parameters.ts';
 import type { PastQuery } from '../query.ts';
 import { type Noted, withNotes } from '../read.ts';
-import { type Recording, VALUES_OMITTED } from '../recording/format.ts';
-import { isOmitted } from '../recording/omissions.ts';
 import { type RevertPlan, resourceText, type UndeleteReport } from '../reports.ts';
-import { planRevert, revertRequestOf } from '../revert/plan.ts';
-import type { States } from '../revert/step.ts';
+import { planRevert, type RevertRequest, revertRequestOf } from '../revert/plan.ts';
 import { keysUnder, type PastValue, type Point } from '../span.ts';
 import { type UndeleteParts, undelete, undeleteAll } from '../undelete/undelete.ts';
+import { ArrivalOrder } from './arrival-order.ts';
 import { ClusterObjects } from './cluster-objects.ts';
 import { ClusterSpan, storagePathOf } from './cluster-span.ts';
 import { REQUEST_LIMITS } from './limits.ts';
+import { stepOfUnrecorded } from './omissions.ts';
 import { rootsOfCluster } from './provider.ts';
 import { Requests } from './requests.ts';
 import { followRestores } from './uids.ts';
@@ -33,7 +32,7 @@ import { RequestWriter, type RequestWriterParts } from './writer.ts';
 export interface SessionOptions
   extends Pick<UndeleteParts, 'confirm'>,
     Pick<QueryOptions, 'authorizer'>,
-    Partial<Pick<RequestWriterParts, 'onWait' | 'isOther' | 'stallMs'>> {
+    Partial<Pick<RequestWriterParts, 'onWait' | 'onStart' | 'isOther' | 'stallMs'>> {
   /** Whether the caller can open the archive again after `ArchiveBehind`. */
   readonly mayWait?: boolean;
 }
@@ -41,10 +40,14 @@ export interface SessionOptions
 /** Thrown before any write if a request needs changes that the archive is about to get. */
 export class ArchiveBehind extends Error {}
 
+const LATE_DELETION =
+  'the deletion was recorded after an interruption, so what else was deleted during that may return too';
+
 /** One request. Each reads the cluster's present again. */
 interface Call {
   readonly query: PastQuery;
   readonly cluster: ClusterObjects;
+  readonly order: ArrivalOrder;
   readonly named: Named | undefined;
   readonly parameters: URLSearchParams;
   /** The namespace with which it is concerned, or ''. */
@@ -59,11 +62,18 @@ export class RequestSession {
   readonly #reader: ArchiveReader;
   readonly #requests: Requests;
   readonly #options: SessionOptions;
+  /** A note if nothing records the cluster now. */
+  readonly #stopped: readonly string[];
 
   constructor(reader: ArchiveReader, api: KubeClient, options: SessionOptions = {}) {
     this.#reader = reader;
     this.#requests = new Requests(api);
     this.#options = options;
+    const ageMs = nodeClock.wallMs() - reader.last.toMs;
+    const isStopped = reader.recording !== undefined && !options.isOther && ageMs > REQUEST_LIMITS.stoppedMs;
+    this.#stopped = isStopped
+      ? [`the recording has stopped, so the last ${Math.round(ageMs / 1000)} s are missing`]
+      : [];
   }
 
   /** Returns an `UndeleteReport` or a `RevertPlan`. Errors: StatusError, ArchiveBehind; those of `confirm`. */
@@ -75,10 +85,18 @@ export class RequestSession {
     if (operation === 'undelete' && named === undefined && !parameters.has('since'))
       parameters.set('since', iso(nodeClock.wallMs() - REQUEST_LIMITS.selectionMs));
     try {
-      const moment = momentOf(parameters, operation === 'undelete' ? 'at' : 'to');
-      if (moment !== undefined && 'timeMs' in moment && moment.timeMs > this.#reader.last.toMs) this.#awaitArchive();
+      for (const moment of ['at', 'to', 'until'].map((name) => momentOf(parameters, name)))
+        if (moment !== undefined && 'timeMs' in moment && moment.timeMs > this.#reader.last.toMs) this.#awaitArchive();
       const cluster = new ClusterObjects(this.#requests, await readKinds(this.#requests.api));
-      const call = { query: this.#query(cluster, scope), cluster, named, parameters, namespace: scope };
+      const query = this.#query(cluster, scope);
+      const call = {
+        query,
+        cluster,
+        order: new ArrivalOrder(this.#reader, query.past),
+        named,
+        parameters,
+        namespace: scope,
+      };
       return operation === 'undelete' ? await this.#undelete(call) : await this.#revert(call);
     } catch (error) {
       throw error instanceof ApiError ? new StatusError(error.code, error.message) : error;
@@ -87,8 +105,14 @@ export class RequestSession {
 
   async #undelete(call: Call): Promise<object> {
     const { query, parameters } = call;
-    const { isOther = false, onWait = () => undefined, stallMs = REQUEST_LIMITS.stallMs, confirm } = this.#options;
-    const { last, catalog } = this.#reader;
+    const {
+      isOther = false,
+      onWait = () => undefined,
+      onStart,
+      stallMs = REQUEST_LIMITS.stallMs,
+      confirm,
+    } = this.#options;
+    const { last, catalog, recording } = this.#reader;
     if (parameters.has('skipAdmission'))
       throw badRequest("only a Keelson API server's own undelete can skip admission");
     const circumstances = { query, allowed: allowedOf(parameters), isOther, archiveEnd: last.to };
@@ -96,10 +120,12 @@ export class RequestSession {
     const checkPoint = (revision: number): void => {
       if (revision >= last.to && !parameters.has('at') && !parameters.has('all')) this.#awaitArchive();
     };
-    const parts = {
+    const isOrderInDoubt = recording !== undefined && !parameters.has('at') && !parameters.has('all');
+    const parts: UndeleteParts = {
       catalog,
-      writer: new RequestWriter({ ...circumstances, requests: this.#requests, onWait, stallMs, checkPoint }),
-      withDefinitions: isOther,
+      writer: new RequestWriter({ ...circumstances, requests: this.#requests, onWait, onStart, stallMs, checkPoint }),
+      withPrerequisites: isOther,
+      widen: isOrderInDoubt ? (roots) => call.order.widen(roots) : undefined,
       confirm: confirm && (async (plan: UndeleteReport) => confirm(await this.#completed(call, plan))),
     };
     const work = async (): Promise<UndeleteReport> => {
@@ -113,9 +139,10 @@ export class RequestSession {
   async #revert(call: Call): Promise<object> {
     const { query, named, parameters } = call;
     const time = iso(nodeClock.wallMs());
-    const request = {
+    const { recording } = this.#reader;
+    const request: RevertRequest = {
       ...revertRequestOf(parameters, named),
-      whyUnrecorded: whyUnrecorded.bind(undefined, this.#reader.recording),
+      stepOfUnrecorded: (states, then) => recording && stepOfUnrecorded(recording, states, then),
     };
     const plan: RevertPlan = await this.#explained(call, planRevert(query, request));
     // The archive will use the present's revision for other changes.
@@ -131,9 +158,12 @@ export class RequestSession {
   }
 
   /** Adds what the archive lacks to a claim that an object or a point does not exist. */
-  async #explained<T extends Noted>({ query, parameters }: Call, work: Promise<T>): Promise<T> {
-    const scope = this.#reader.scopeOf(momentOf(parameters, 'at') ?? momentOf(parameters, 'to'));
-    await withNotes(work, () => this.#reader.lacks(query, scope));
+  async #explained<T extends Noted>({ query, parameters, named }: Call, work: Promise<T>): Promise<T> {
+    const scope = this.#reader.scopeOf(
+      momentOf(parameters, 'at') ?? momentOf(parameters, 'to'),
+      named && resourceText(named),
+    );
+    await withNotes(work, () => [...this.#stopped, ...this.#reader.lacks(query, scope)]);
     return work;
   }
 
@@ -150,6 +180,8 @@ export class RequestSession {
     const listed = (names: readonly string[]): string =>
       names.slice(0, REQUEST_LIMITS.named).join(', ') + (names.length > REQUEST_LIMITS.named ? ' and others' : '');
     return [
+      ...this.#stopped,
+      ...(call.order.wasInterrupted ? [LATE_DELETION] : []),
       ...(unknown.length === 0
         ? []
         : [`${listed(unknown)} are left out, because neither Keelson nor a CRD defines them`]),
@@ -192,10 +224,11 @@ export class RequestSession {
       // A recording has the objects as they were served, with any fields that this release does not know.
       const decoded = isRecording ? { object: parse(plain), unknown: [] } : decodeUnconverted(place.definition, plain);
       const { object } = decoded;
-      if (live.served.has(plain)) return { ...decoded, resourceVersion: object.metadata?.resourceVersion };
+      const served = { ...decoded, resourceVersion: object.metadata?.resourceVersion };
+      if (live.served.has(plain)) return served;
       await followRestores(place, object, cluster);
       if (this.#options.isOther && isKind(place, 'Namespace') && place.name === 'default') await adopt(object, cluster);
-      return decoded;
+      return served;
     };
     return this.#reader.query({ live, decode, isPlain: (value) => live.served.has(value), ...this.#options });
   }
@@ -207,20 +240,4 @@ const parse = (json: Buffer): KubeObject => readJson(json.toString()) as KubeObj
 async function adopt({ metadata }: KubeObject, cluster: ClusterObjects): Promise<void> {
   const own = await cluster.find({ kind: 'Namespace', name: 'default' }, '');
   if (metadata !== undefined && typeof own === 'object' && own.uid !== undefined) metadata.uid = own.uid;
-}
-
-/** Keeps a revert from taking an omission of the recording for a change. */
-function whyUnrecorded(
-  recording: Recording | undefined,
-  { place, before, current }: States,
-  { span, revision }: Point,
-): string | undefined {
-  if (current === undefined || recording === undefined) return undefined;
-  const { omissions } = recording;
-  if (omissions.namespaces.includes(place.namespace) || isOmitted(place.definition, omissions))
-    return 'the recording omits them';
-  if (before?.metadata?.annotations?.[VALUES_OMITTED]) return 'their values were not recorded';
-  const createdMs = Date.parse(current.metadata?.creationTimestamp ?? '');
-  const isOlder = before === undefined && createdMs + REQUEST_LIMITS.archiveLagMs < (span.timeOf(revision) ?? 0);
-  return isOlder ? 'they existed at that time, but were not recorded' : undefined;
 }

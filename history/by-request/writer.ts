@@ -1,13 +1,12 @@
 import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
 import { ApiError } from '../../apiserver/errors.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
-import { counted } from '../../base/counted.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { sleep } from '../../io/timers.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind } from '../objects.ts';
 import { isRecord, releaseOf } from '../undelete/helm.ts';
-import { type Item, isContainer, isRoot, settle } from '../undelete/item.ts';
+import { type Item, isContainer, isRoot, settle, titleOf } from '../undelete/item.ts';
 import { isEarly, wavesOf } from '../undelete/waves.ts';
 import type { UndeleteWriter, WrittenPlan } from '../undelete/writer.ts';
 import { REQUEST_LIMITS } from './limits.ts';
@@ -16,7 +15,7 @@ import { note, ObjectWriter } from './object-writer.ts';
 import { demandPermissions } from './permissions.ts';
 import { readBack } from './read-back.ts';
 import type { Requests } from './requests.ts';
-import { type Circumstances, isDefaultAccount, review } from './review.ts';
+import { type Circumstances, claimsOfSets, isDefaultAccount, review } from './review.ts';
 
 export interface RequestWriterParts extends Circumstances {
   readonly requests: Requests;
@@ -24,6 +23,8 @@ export interface RequestWriterParts extends Circumstances {
   readonly stallMs: number;
   /** Receives a sentence when the undelete starts to wait. */
   onWait(text: string): void;
+  /** Is called before the first write, with the number of objects to write. */
+  readonly onStart?: ((count: number) => void) | undefined;
   /** May reject the revision of a plan, by any error. */
   checkPoint(revision: number): void;
 }
@@ -83,6 +84,8 @@ export class RequestWriter implements UndeleteWriter {
   async write({ items }: WrittenPlan): Promise<readonly string[]> {
     const { requests, query } = this.#parts;
     const writer = new ObjectWriter(requests, query.objects);
+    const count = items.filter(({ todo }) => todo !== 'nothing').length;
+    if (count > 0) this.#parts.onStart?.(count);
     await new Run(this.#parts, writer, items).run();
     await readBack(requests, items, writer.uids);
     return incompleteReleases(items);
@@ -105,12 +108,14 @@ class Run {
   readonly #held: ReadonlySet<Item>;
   /** The passing failure of each resource in this round. Its other items are not tried. */
   readonly #failures = new Map<string, ApiError>();
+  readonly #claims: ReadonlyMap<Item, readonly Item[]>;
   #progressMs = nodeClock.nowMs();
 
   constructor(parts: RequestWriterParts, writer: ObjectWriter, items: readonly Item[]) {
     this.#parts = parts;
     this.#writer = writer;
     this.#items = items;
+    this.#claims = claimsOfSets(items);
     this.#byUid = new Map(items.map((item) => [item.uid, item]));
     this.#byKey = new Map(items.map((item) => [item.key, item]));
     const links = items.flatMap((item) => item.owners.map(({ uid }) => ({ uid, item })));
@@ -129,6 +134,7 @@ class Run {
     });
     await this.#repeat(async () => {
       for (const step of steps) {
+        for (const item of step) this.#checkClaims(item);
         const ready = step.filter((item) => item.todo === 'create' && !this.#awaitsOthers(item));
         if (ready.some((item) => !isEarly(item) && this.#dependents.has(item.uid)))
           await sleep(nodeClock, PAST_LIMITS.settleMs);
@@ -194,10 +200,19 @@ class Run {
     return code >= 500 || code === 429 || (code === 404 && isNewKind);
   }
 
+  #checkClaims(item: Item): void {
+    const failed = this.#claims
+      .get(item)
+      ?.find(({ outcome, uid }) => outcome === 'failed' && !this.#writer.uids.has(uid));
+    if (failed !== undefined && item.todo === 'create') settle(item, 'failed', `its claim "${failed.name}" has failed`);
+  }
+
   #awaitsOthers(item: Item): boolean {
     if (this.#failures.size === 0) return false;
     const dependents = isEarly(item) ? [] : (this.#dependents.get(item.uid) ?? []).map((link) => link.item);
-    return [...this.#containersOf(item), ...dependents].some(({ todo }) => todo === 'create');
+    return [...this.#containersOf(item), ...(this.#claims.get(item) ?? []), ...dependents].some(
+      ({ todo }) => todo === 'create',
+    );
   }
 
   #containersOf(item: Item): readonly Item[] {
@@ -217,14 +232,16 @@ class Run {
 /** Helm reports a release as deployed whatever has become of its objects. */
 function incompleteReleases(items: readonly Item[]): readonly string[] {
   const releaseOfItem = (item: Item): string | undefined => releaseOf(item, item.object);
-  const recorded = new Set(items.filter((item) => isRecord(item, item.object)).map(releaseOfItem));
+  const recorded = new Set(
+    items.filter((item) => isRecord(item, item.object) && item.outcome === 'restored').map(releaseOfItem),
+  );
   const missing = items.filter(
     ({ outcome, verdict }) => outcome === 'failed' || outcome === 'conflict' || verdict?.harms?.length,
   );
   return [...groupBy(missing, releaseOfItem)]
     .filter(([release]) => release !== undefined && recorded.has(release))
     .map(
-      ([release, { length }]) =>
-        `the Helm release ${release} lacks ${counted(length, 'object')}, although Helm reports it as deployed`,
+      ([release, all]) =>
+        `the Helm release ${release} lacks ${all.slice(0, REQUEST_LIMITS.named).map(titleOf).join(', ')}, although Helm reports it as deployed`,
     );
 }

@@ -1,4 +1,4 @@
-import { ApiError, badRequest, notFound, tooLarge } from '../../apiserver/errors.ts';
+import { badRequest, notFound, tooLarge } from '../../apiserver/errors.ts';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import type { LabelSelector } from '../../apiserver/selectors/label-selector.ts';
@@ -18,7 +18,7 @@ import { arrange, type Entry, entryOf } from './arrange.ts';
 import { Autoscalers } from './autoscalers.ts';
 import { replacedMounts } from './mounted-claims.ts';
 import { guardPublishedCas } from './published-cas.ts';
-import { type Period, type States, stepFor } from './step.ts';
+import { type Period, type States, type Step, stepFor } from './step.ts';
 
 export interface RevertRequest {
   /** One object, or undefined for those that the other fields select. */
@@ -34,8 +34,8 @@ export interface RevertRequest {
   readonly until: Moment | undefined;
   readonly deleteCreated: boolean;
   readonly allowed: readonly Harm[];
-  /** Returns why the state of an object at the start is not known, although the history seems to have it. */
-  readonly whyUnrecorded?: (states: States, then: Point) => string | undefined;
+  /** Returns the step of an object whose state at the start is not known, although the history seems to have it. */
+  readonly stepOfUnrecorded?: (states: States, then: Point) => Step | undefined;
 }
 
 /** Errors: ApiError 400. */
@@ -73,14 +73,8 @@ export async function planRevert(query: PastQuery, request: RevertRequest): Prom
       continue;
     }
     if (![states.before, states.after].some((one) => one && isSelected(request, pair.place, one))) continue;
-    const unrecorded = request.whyUnrecorded?.(states, then);
-    if (unrecorded !== undefined) {
-      const note = `some ${resourceText(objectName(pair.place))} are left out: ${unrecorded}`;
-      if (named !== undefined) throw new ApiError(409, 'Conflict', note);
-      notes.add(note);
-      continue;
-    }
-    const step = guardPublishedCas(pair.place, await stepFor(query, period, states), { isNamed: named !== undefined });
+    const planned = request.stepOfUnrecorded?.(states, then) ?? (await stepFor(query, period, states));
+    const step = guardPublishedCas(pair.place, planned, { isNamed: named !== undefined });
     if (step.action === 'none' && named === undefined) continue;
     if (step.action === 'delete' && request.deleteCreated && isAutoscaler(pair.place))
       period.autoscalers.deleted.add(pair.place.key);

@@ -60,7 +60,7 @@ export async function stepFor(query: PastQuery, period: Period, states: States):
     if (!(isNew || isBack) || current === undefined || uidOf(current) !== uidOf(created)) return UNCHANGED;
     return undoCreation(query, period, { place, after: created, current });
   }
-  const isDeleted = after === undefined || (current !== undefined && isUnfinished(current));
+  const isDeleted = after === undefined || (current !== undefined && isUnfinished(current) && !isUnfinished(before));
   const isHook = before.metadata?.annotations?.['helm.sh/hook'] !== undefined;
   const replaced = replacedClaim(states, period.manager);
   if (replaced !== undefined) return step('blocked', replaced);

@@ -7,6 +7,7 @@ import { groupBy } from '../../apiserver/scheme/lists.ts';
 import { isKind, type Located } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
 import { type PastValue, type Point, valueAt } from '../span.ts';
+import { isRecord, releaseOf } from './helm.ts';
 import { accountOf, type Item, isTerminating, isUnfinished } from './item.ts';
 import type { UndeleteWriter } from './writer.ts';
 
@@ -14,6 +15,13 @@ import type { UndeleteWriter } from './writer.ts';
 export interface Root {
   readonly place: Located;
   readonly point: Point;
+}
+
+export interface CollectOptions {
+  /** Adds the cluster-scoped objects of Helm releases and the missing CRDs, without their other objects. */
+  readonly withPrerequisites?: boolean;
+  /** Returns the state from before the deletion of some roots, if their points may lack a part of it. */
+  readonly widen?: ((roots: readonly [Root, ...Root[]]) => Promise<Point>) | undefined;
 }
 
 /** The objects that may depend on each UID. */
@@ -46,21 +54,22 @@ export class Collection {
   }
 
   /** Adds roots of one span, oldest first, and authorizes every object. Errors: ApiError 403, 413. */
-  async add(roots: readonly Root[], { withDefinitions = false } = {}): Promise<void> {
+  async add(roots: readonly Root[], { withPrerequisites, widen }: CollectOptions = {}): Promise<void> {
     const { objects } = this.#query;
-    const first = roots[0]?.point;
-    const last = roots.at(-1)?.point;
-    if (first === undefined || last === undefined) return;
+    const [earliest, ...later] = roots;
+    if (earliest === undefined) return;
+    const first = earliest.point;
+    const last = (await widen?.([earliest, ...later])) ?? (later.at(-1) ?? earliest).point;
     const resources = await (first.revision === last.revision ? objects.resources(last) : objects.resourcesUntil(last));
     const links = await this.#links(roots, { resources, first, last });
     for (const root of roots) {
-      const source: Source = { ...root, resources, added: [] };
+      const source: Source = { ...root, point: (await widen?.([root])) ?? root.point, resources, added: [] };
       await this.#addAt(source, root.place);
       if (source.added.length === 0) continue;
       await this.#addContent(source);
       await this.#addDependents(source, links);
       await this.#addCompanions(source);
-      if (withDefinitions) await this.#addDefinitions(source);
+      if (withPrerequisites) await this.#addPrerequisites(source);
       for (const item of source.added) await this.#authorize(item, root.point);
     }
   }
@@ -134,8 +143,17 @@ export class Collection {
     }
   }
 
-  async #addDefinitions(source: Source): Promise<void> {
+  async #addPrerequisites(source: Source): Promise<void> {
     const { objects, past } = this.#query;
+    const releases = new Set(
+      source.added.flatMap((item) => (isRecord(item, item.object) ? [releaseOf(item, item.object)] : [])),
+    );
+    for (const definition of releases.size === 0 ? [] : source.resources.filter(({ scope }) => scope === 'Cluster')) {
+      for await (const [place, value] of objects.list(definition, '', source.point)) {
+        const object = await objects.shown(definition, value);
+        if (typeof object !== 'string' && releases.has(releaseOf(place, object))) await this.#add(source, place, value);
+      }
+    }
     const containers = new Map(source.added.flatMap((item) => objects.containersOf(item)).map((one) => [one.key, one]));
     for (const place of containers.values()) {
       if (isKind(place, 'Namespace')) continue;

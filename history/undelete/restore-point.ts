@@ -33,7 +33,7 @@ export async function restorePoint(query: PastQuery, root: Located, at: Moment |
   }
   if (at !== undefined) throw new ApiError(404, 'NotFound', `${title} did not exist at that time`);
   if (current === undefined) throw new ApiError(404, 'NotFound', `${title} not found; ${past.endText()}`);
-  const hint = 'to bring back what it has lost since some time, name that time';
+  const hint = 'to bring back what it has lost since some time, name that time with --at';
   throw new ApiError(409, 'AlreadyExists', `${title} exists and was not deleted recently; ${hint}`);
 }
 

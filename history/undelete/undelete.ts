@@ -7,15 +7,13 @@ import { authorizedPlace, type PastQuery } from '../query.ts';
 import type { PointReport, UndeleteReport } from '../reports.ts';
 import type { Point } from '../span.ts';
 import { conflictAdvice } from './advice.ts';
-import { Collection, type Root } from './collect.ts';
+import { Collection, type CollectOptions, type Root } from './collect.ts';
 import { type DecideOptions, decide } from './decide.ts';
 import { type Item, titleOf } from './item.ts';
 import { restorePoint } from './restore-point.ts';
 import { type Selection, select } from './select.ts';
 
-export interface UndeleteParts extends Pick<DecideOptions, 'catalog' | 'features' | 'writer'> {
-  /** Also restores the missing CRDs of the objects, without their other objects. */
-  readonly withDefinitions?: boolean;
+export interface UndeleteParts extends Pick<DecideOptions, 'catalog' | 'features' | 'writer'>, CollectOptions {
   /** Is asked before anything is written. Errors: any, which end the undelete. */
   readonly confirm?: ((plan: UndeleteReport) => Promise<void>) | undefined;
 }
@@ -100,14 +98,14 @@ async function findSelected(query: PastQuery, selection: Selection, options: Opt
   for (const { place, revision } of roots) {
     let span = batch[0]?.point.span;
     if (span === undefined || revision > span.to) {
-      await collection.add(batch);
+      await collection.add(batch, options);
       batch = [];
       ({ span } = await past.locate({ revision }));
     }
     point ??= pointReport({ span, revision });
     batch.push({ place, point: { span, revision } });
   }
-  await collection.add(batch);
+  await collection.add(batch, options);
   return { items: collection.items, point: point ?? pointReport(past.now), notes };
 }
 

@@ -15,6 +15,7 @@ import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { eventually } from '../../kit/wait.ts';
 import { KUBE_APISERVER } from '../kube-apiserver/kit.ts';
 import {
+  addCronJob,
   apply,
   assertReturns,
   change,
@@ -24,6 +25,7 @@ import {
   get,
   ordersCrd,
   settledStateOf,
+  stateOf,
   untilGone,
   volumeOf,
 } from './application.ts';
@@ -103,7 +105,7 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
       assert.match(stdout, /restored +shop +secrets\/robot-token +it gets a new token/);
       assert.doesNotMatch(stdout, /admission changes|swordfish/);
       await assertReturns(site, 'shop', state);
-      assert.deepEqual((await get(site, '/api/v1/namespaces/shop/pods?labelSelector=job-name')).items, []);
+      assert.deepEqual((await get(site, '/api/v1/namespaces/shop/pods?labelSelector=job-name%3Dmigrate')).items, []);
       assert.match(await undeleted('namespace/shop'), /Restored 0 objects/);
 
       const to = await mark('shop');
@@ -130,6 +132,7 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
 
     it('finishes although the command is killed at every write', async () => {
       await createApplication(site, 'killed');
+      await addCronJob(site, 'killed');
       const state = await settledStateOf(site, 'killed');
       await deleteNamespace(site, 'killed');
       const { apiServers, identity } = loadKubeconfig(site.options);
@@ -149,7 +152,7 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
         }
       });
       await assertReturns(site, 'killed', state);
-      assert.deepEqual((await get(site, '/api/v1/namespaces/killed/pods?labelSelector=job-name')).items, []);
+      assert.deepEqual((await get(site, '/api/v1/namespaces/killed/pods?labelSelector=job-name%3Dmigrate')).items, []);
     });
 
     for (const seed of SEEDS) {
@@ -166,6 +169,9 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
             await undeleted(`namespace/${namespace}`, { at: to });
           },
           async () => {
+            await remove('deployment/web');
+            await undeleted('deployment/web', { namespace });
+            await assertReturns(site, namespace, state);
             await remove('deployment/web', '--cascade=foreground');
             await site.kubectl.ok(['patch', '-n', namespace, 'cm/settings', '-p', '{"data":{"colour":"blue"}}']);
             await site.kubectl.ok(['create', '-n', namespace, 'configmap', 'stray']);
@@ -175,7 +181,7 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
             await deleteNamespace(site, namespace);
             await undeleted(`namespace/${namespace}`);
             await change(site, `/api/v1/namespaces/${namespace}/configmaps/settings`, (map) => delete map.data);
-            assert.match(await reverted([], { to, namespace }), /Reverted 1 object /);
+            assert.match(await reverted([], { to, namespace }), /Reverted 1 object .* --until /s);
           },
           async () => {
             await remove('services,configmaps,statefulsets', '--all', '--cascade=foreground');
@@ -224,6 +230,19 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
       await undeleted('configmap/settings', developer);
       assert.match(await reverted([], { to, namespace: 'private', deleteCreated: true }), /Nothing to revert/);
     });
+  });
+
+  it('brings back the last state of a namespace that was changed and deleted while nothing recorded it', async () => {
+    let state: unknown;
+    await site.unrecorded(async () => {
+      await change(site, '/api/v1/namespaces/seed-0/configmaps/settings', (map) => delete map.data);
+      await site.api.call('POST', '/api/v1/namespaces/seed-0/secrets', { metadata: { name: 'new' } });
+      state = await stateOf(site, 'seed-0');
+      await deleteNamespace(site, 'seed-0');
+    });
+    await mark('seed-0');
+    assert.match(await undeleted('namespace/seed-0'), /recorded after an interruption/);
+    await assertReturns(site, 'seed-0', state);
   });
 
   it('waits for a webhook that is down', async () => {

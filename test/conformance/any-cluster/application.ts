@@ -129,11 +129,28 @@ const PARTS: Readonly<
       });
       const { uid } = (await get(site, path)).metadata;
       const ownerReferences = [{ apiVersion: 'acme.io/v1', kind: 'Order', name: 'first', uid, controller: true }];
-      const receipt = { metadata: { name: 'receipt', ownerReferences }, stringData: { password: 'swordfish' } };
+      const receipt = {
+        metadata: { name: 'receipt', labels: { order: uid }, ownerReferences },
+        stringData: { password: 'swordfish' },
+      };
       assert.equal((await site.api.call('POST', `/api/v1/namespaces/${namespace}/secrets`, receipt)).status, 201);
     },
   }),
 };
+
+/** Adds a CronJob that has one running Job, and hardly ever starts another. */
+export async function addCronJob(site: Site, namespace: string): Promise<void> {
+  const jobs = `/apis/batch/v1/namespaces/${namespace}/jobs`;
+  const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/report`;
+  const jobTemplate = { spec: { template: { spec: { restartPolicy: 'Never', containers: CONTAINERS } } } };
+  const spec = { schedule: '0 0 29 2 *', concurrencyPolicy: 'Forbid', jobTemplate };
+  await apply(site, namespace, [object('batch/v1', 'CronJob', 'report', { spec })], '--server-side');
+  await site.kubectl.ok(['create', 'job', 'report-1', '--from=cronjob/report', '-n', namespace]);
+  const { uid } = (await get(site, `${jobs}/report-1`)).metadata;
+  await change(site, `${path}/status`, (cronJob) => {
+    cronJob.status = { active: [{ apiVersion: 'batch/v1', kind: 'Job', namespace, name: 'report-1', uid }] };
+  });
+}
 
 const untilListed = (site: Site, path: string): Promise<readonly Body[]> =>
   eventually(
@@ -165,7 +182,7 @@ const COMPARED = [
   ]),
   ...['deployments', 'replicasets', 'statefulsets', 'controllerrevisions'].map((name) => ['/apis/apps/v1', name]),
   ...['roles', 'rolebindings'].map((name) => [`/apis/${RBAC}/v1`, name]),
-  ['/apis/batch/v1', 'jobs'],
+  ...['jobs', 'cronjobs'].map((name) => ['/apis/batch/v1', name]),
   ['/apis/acme.io/v1', 'orders'],
 ];
 
@@ -189,7 +206,8 @@ function comparable(id: string, { metadata, status, ...rest }: Body): Body {
     operation === 'Apply' ? [[manager, fieldsV1]] : [],
   );
   const facts: Body = {
-    jobs: () => ({ ...status, conditions: status.conditions?.map(({ type }: Body) => type) }),
+    jobs: () => status.completionTime && { ...status, conditions: status.conditions.map(({ type }: Body) => type) },
+    cronjobs: () => status.active?.map(({ uid }: Body) => uid),
     orders: () => ({ ...status, observedGeneration: status.observedGeneration === generation }),
     persistentvolumeclaims: () => status.phase,
   };

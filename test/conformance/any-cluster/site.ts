@@ -44,14 +44,25 @@ export async function startSite(cleanups: (() => unknown)[]) {
   const archive = new Map(Object.entries({ 'backup-url': `file://${at('archive')}`, 'backup-key-file': at('key') }));
   const archiveFlags = [...archive].map(([name, value]) => `--${name}=${value}`);
   const follow = ['backup', 'follow', `--kubeconfig=${kubeconfig}`, `--data-dir=${at('copy')}`, ...archiveFlags];
-  const follower = start(process.execPath, [KEELSON, ...follow, '--omit-namespaces=private']);
-  processes.push(follower, ...(startManager ? [startManager()] : []));
+  const startFollower = async (): Promise<Running> => {
+    const started = start(process.execPath, [KEELSON, ...follow, '--omit-namespaces=private']);
+    processes.push(started);
+    await eventually('it records', () => started.errors().includes('recording the cluster'), WAIT);
+    return started;
+  };
+  processes.push(...(startManager ? [startManager()] : []));
+  let follower = await startFollower();
   await eventually('a base is archived', () => follower.errors().includes('archived a base'), WAIT);
   const helmEnv = { KUBECONFIG: kubeconfig, HELM_CACHE_HOME: at('helm'), HELM_CONFIG_HOME: at('helm') };
   return {
     at,
     api,
-    follower,
+    /** Runs `work` while nothing records the cluster. */
+    async unrecorded(work: () => Promise<unknown>): Promise<void> {
+      await follower.stop('SIGKILL');
+      await work();
+      follower = await startFollower();
+    },
     kubectl: new Kubectl(client('KUBECTL'), kubeconfig, at('cache')),
     developer: writeKubeconfig(at('developer'), { server, token: 'token-of-the-developer' }),
     /** The options of a command that runs in this process. */

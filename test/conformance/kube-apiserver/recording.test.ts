@@ -4,12 +4,13 @@ import { cp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { diff, history, undelete } from '../../../cli/past/commands.ts';
+import { revert } from '../../../cli/past/revert.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { readFork } from '../../../server/backup/fork.ts';
 import { crd } from '../../history/shop.ts';
 import { client, KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startRealEtcd } from '../../kit/etcd.ts';
-import { startKubeMaster, writeKubeconfig, writeTokens } from '../../kit/kubernetes.ts';
+import { ADMIN_TOKEN, startKubeMaster, writeKubeconfig, writeTokens } from '../../kit/kubernetes.ts';
 import { output, type Running, run, start } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
 import { KUBE_APISERVER, KubeApi } from './kit.ts';
@@ -241,5 +242,20 @@ describe('keelson backup follow records a kube-apiserver', { skip: KUBE_APISERVE
     );
     assert.match(notes.join('\n'), /The recording leaves out/);
     await assert.rejects(historyOf('cm/diary', { namespace: 'private' }), /not found; .* only with --timeline/);
+  });
+
+  it('neither writes nor deletes a Secret whose values it has left out', async () => {
+    const kubeconfig = writeKubeconfig(at('admin'), { server: `https://127.0.0.1:${api.port}`, token: ADMIN_TOKEN });
+    const writing = { archive: named(), kubeconfig, namespace: 'shop', yes: true };
+    const to = /archive ends at revision (\d+)/.exec(await historyOf('cm/paint'))?.[1] ?? '';
+    await write('PUT', `${SHOP}/secrets/kept`, { metadata: { name: 'kept' }, data: { password: 'bmV3' } });
+    await write('POST', `${SHOP}/secrets`, { metadata: { name: 'later' } });
+    const dialog = { show: () => undefined, confirm: async () => true };
+    const { text, isComplete } = await revert([], { ...writing, to, deleteCreated: true }, dialog);
+    assert.match(text, /^blocked +secrets\/kept .*^keep +secrets\/later /ms);
+    assert.equal(isComplete, false);
+    await write('DELETE', `${SHOP}/secrets/kept`);
+    await untilShown('secret/kept', /deleted/);
+    await assert.rejects(undelete(['secret/kept'], writing), /its values were not recorded/);
   });
 });
