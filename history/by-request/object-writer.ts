@@ -59,7 +59,11 @@ export class ObjectWriter {
     const managedFields = metaOf(archived).managedFields?.filter(({ manager }) => manager !== UNFINISHED_MANAGER) ?? [];
     if (isSuspendedAtFirst(item)) {
       const spec = { suspend: (item.object as Job).spec.suspend ?? false };
-      await this.#update(item, () => this.#requests.patch(item, { spec }, { manager: UNFINISHED_MANAGER }));
+      await this.#update(item, async (current) =>
+        (current as Job).spec.suspend === spec.suspend
+          ? current
+          : this.#requests.patch(item, { spec }, { manager: UNFINISHED_MANAGER }),
+      );
     }
     await this.#update(item, (current) => {
       const ownerReferences = mergedOwners(ownersOf(archived), current);
@@ -68,8 +72,8 @@ export class ObjectWriter {
         uid,
         // An empty list would leave the managers as they are.
         managedFields: managedFields.length > 0 ? managedFields : [{}],
-        labels: this.#rewritten(item.object.metadata?.labels),
-        annotations: this.#rewritten(item.object.metadata?.annotations),
+        labels: namingOwners(archived.metadata?.labels, archived),
+        annotations: namingOwners(archived.metadata?.annotations, archived),
         ...(ownerReferences && { resourceVersion, ownerReferences }),
       };
       return this.#requests.patch(item, { metadata });
@@ -87,13 +91,6 @@ export class ObjectWriter {
       return this.#requests.patch(item, { metadata: { uid, resourceVersion, ownerReferences } });
     });
     this.#stored.delete(item);
-  }
-
-  /** Returns the entries that name restored objects, some of which were created after their holder. */
-  #rewritten(map: Readonly<Record<string, string>> = {}): JsonObject {
-    return Object.fromEntries(
-      Object.entries(map).flatMap(([name, old]) => (this.uids.has(old) ? [[name, this.uids.get(old) ?? old]] : [])),
-    );
   }
 
   /** Returns the stored object, or undefined if another one has its name. */
@@ -187,6 +184,12 @@ function mergedOwners(archived: ReturnType<typeof ownersOf>, current: KubeObject
     ({ uid, controller }) => !present.some((owner) => owner.uid === uid) && !(controller && isAdopted),
   );
   return missing.length === 0 ? undefined : [...present, ...missing];
+}
+
+/** Returns the entries with the UID of an owner, which was not known when its dependent was created. */
+function namingOwners(map: Readonly<Record<string, string>> | undefined, object: KubeObject): JsonObject {
+  const uids = new Set(ownersOf(object).map(({ uid }) => uid));
+  return Object.fromEntries(Object.entries(map ?? {}).filter(([, value]) => uids.has(value)));
 }
 
 /** A generation starts again, so a status that was current names the new one, and an outdated one none. */
