@@ -67,11 +67,12 @@ async function membersOf<T extends KubeObject = KubeObject>(
   kind: Kind,
   selector?: LabelSelector | null,
 ): Promise<readonly Known<T>[]> {
-  return (await model.all<T>(kind, owner.namespace)).filter((one) => {
-    const controller = controllerOf(one.object);
-    if (controller !== undefined) return controller.uid === owner.object.metadata?.uid;
-    return versionsOf<KubeObject>(one).some(({ metadata }) => selects(selector, metadata?.labels));
-  });
+  const uid = owner.object.metadata?.uid;
+  const own = uid ? await model.controlledBy<T>(kind, owner.namespace, uid) : [];
+  const adopted = (await model.controlledBy<T>(kind, owner.namespace, '')).filter((one) =>
+    versionsOf<KubeObject>(one).some(({ metadata }) => selects(selector, metadata?.labels)),
+  );
+  return [...own, ...adopted];
 }
 
 /** Returns the number of replicas that a workload's autoscalers leave it at most. */

@@ -54,6 +54,8 @@ export class Model {
   /** By the UID of an owner, and by `listId`. */
   readonly #dependents = new Map<string, Known[]>();
   readonly #lists = new Map<string, Known[]>();
+  /** By `listId` and the UID of the controller, which is empty for none. */
+  readonly #controlled = new Map<string, Known[]>();
   readonly #readLists = new Set<string>();
   readonly #readScopes = new Set<string>();
   #resources: Promise<readonly ResourceDefinition[]> | undefined;
@@ -77,6 +79,7 @@ export class Model {
     this.#byKey.set(key, known);
     for (const { uid } of ownersOf(object)) append(this.#dependents, uid, known);
     for (const scope of new Set(['', namespace])) append(this.#lists, listId(definition, scope), known);
+    append(this.#controlled, `${listId(definition, namespace)} ${controllerOf(object)?.uid ?? ''}`, known);
     return known;
   }
 
@@ -118,6 +121,14 @@ export class Model {
   async all<T = KubeObject>(kind: Kind, namespace: string): Promise<readonly Known<T>[]> {
     const definition = (await this.resources()).find((one) => isKind({ definition: one }, kind));
     return (definition ? await this.list(definition, namespace) : []).filter(isReadable) as Known<T>[];
+  }
+
+  /** Like `all`, for the objects of one namespace with the controller `uid`, or with '' for those without any. */
+  async controlledBy<T = KubeObject>(kind: Kind, namespace: string, uid: string): Promise<readonly Known<T>[]> {
+    const definition = (await this.resources()).find((one) => isKind({ definition: one }, kind));
+    if (definition === undefined) return [];
+    await this.list(definition, namespace);
+    return (this.#controlled.get(`${listId(definition, namespace)} ${uid}`) ?? []).filter(isReadable) as Known<T>[];
   }
 
   /** Returns the objects that name an owner. Those of a namespaced owner are in its namespace. */
