@@ -6,10 +6,13 @@ export interface Asset {
   readonly bytes: Buffer;
 }
 
+/** The one script from outside the page's folder. */
+const SHARED = '/base/object-filter.js';
+const SCRIPT = 'text/javascript; charset=utf-8';
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
-  '.js': 'text/javascript; charset=utf-8',
+  '.js': SCRIPT,
   '.svg': 'image/svg+xml',
 };
 
@@ -24,5 +27,6 @@ export async function readAssets(): Promise<ReadonlyMap<string, Asset>> {
         assets.set(name === 'index.html' ? '/' : `/${name}`, { type, bytes: await readFile(new URL(name, folder)) });
     }
   }
-  return assets;
+  const shared = await readFile(new URL(`..${SHARED}`, import.meta.url));
+  return assets.set(SHARED, { type: SCRIPT, bytes: shared });
 }

@@ -18,7 +18,7 @@ export const CONSOLE_LIMITS = {
   kindsMs: 15_000,
   /** Maximum number of concurrent list requests for one tree. */
   parallelLists: 8,
-  /** The objects of one tree, and its events, in bytes of JSON: about 100,000 and 30,000. Lists end there. */
+  /** The objects of one tree, and its events, in bytes of JSON: up to about 100,000 and 30,000. Lists end there. */
   treeBytes: 32 * MIB,
   eventBytes: 8 * MIB,
   maxEventsOfObject: 20,
@@ -27,7 +27,7 @@ export const CONSOLE_LIMITS = {
   historyPage: 50,
   maxChanges: 12,
   maxValueLength: 120,
-  /** Maximum number of fields, and of conditions, in a status summary. */
+  /** Maximum number of fields, of containers and of conditions in a status summary. */
   maxStatusItems: 20,
 
   /** Maximum number of changes per response, and the size of each one's diff in characters. */

@@ -14,7 +14,7 @@ import { pulse } from './cluster/pulse.ts';
 import { statusSummary } from './cluster/status.ts';
 import { objectTree } from './cluster/tree.ts';
 import { readUsage } from './cluster/usage.ts';
-import { diffOf, yamlOf } from './cluster/yaml.ts';
+import { decodedValuesOf, diffOf, yamlOf } from './cluster/yaml.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import type {
   ApiServerState,
@@ -51,7 +51,7 @@ export function routes(
     const { user, api } = sessionOf(request);
     const [mayWatch, usage, mayKill] = await Promise.all([
       members !== undefined && isAllowed(api, SEE_MEMBERS),
-      isAllowed(api, { verb: 'get', path: USAGE_PATH }),
+      hasUsage(api),
       kill !== undefined && isAllowed(api, EVERYTHING),
     ]);
     return { user, members: mayWatch, usage, kill: mayKill };
@@ -135,7 +135,7 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
       namespace: path.namespace,
       uid: metadata.uid ?? '',
       resourceVersion: metadata.resourceVersion ?? '',
-      yaml: yamlOf(reveals(request) ? object : masked(object)),
+      yaml: reveals(request) ? decodedValuesOf(object) + yamlOf(object) : yamlOf(masked(object)),
       isSecret: isSecret(object),
       status: statusSummary(object),
       owners: ownersOf(object, path.namespace, await kindsOf(session)),
@@ -160,6 +160,10 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
     return diffOf(before, after, { reveals: reveals(request), withStatus: status !== undefined });
   });
 }
+
+/** Reports whether the user may see the usage, and the cluster reports it. A kube-apiserver does not. */
+const hasUsage = async (api: KubeClient): Promise<boolean> =>
+  (await isAllowed(api, { verb: 'get', path: USAGE_PATH })) && (await api.send({ path: USAGE_PATH })).status !== 404;
 
 /** Checks that the user has a right. Errors: StatusError 403. */
 async function demand(api: KubeClient, right: Parameters<typeof isAllowed>[1], what: string): Promise<void> {

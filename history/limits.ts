@@ -26,6 +26,10 @@ export const PAST_LIMITS = {
   responseBytes: 24 * MIB,
   /** The size of one key's versions that are kept of one span. Older ones end the search. */
   versionBytes: 64 * MIB,
+  /** An object that was written within this time of its creationTimestamp counts as new. */
+  creationMs: 15_000,
+  /** The deleted keys that a list of changes keeps, to recognize undeletes. A new one evicts the oldest. */
+  deletedKeyBytes: 8 * MIB,
   /** Deletions that a listing examines, and objects that it returns. */
   examinedDeletions: 10_000,
   listedDeletions: 500,

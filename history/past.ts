@@ -25,6 +25,9 @@ import {
   valueAt,
 } from './span.ts';
 
+/** The `endText` of a search that has seen everything. */
+export const COMPLETE = 'the history is complete';
+
 /** A point as a client names it. */
 export type Moment = { readonly revision: number } | { readonly timeMs: number };
 
@@ -71,6 +74,7 @@ export class Past {
   /** The gaps that searches have passed, by the revision before each. */
   readonly #gaps = new Map<number, Gap>();
   #identity: Promise<string | undefined> | undefined;
+  #mayHaveTimes = true;
 
   constructor(parts: PastParts) {
     this.#parts = parts;
@@ -122,6 +126,29 @@ export class Past {
     return revision <= ('revision' in moment ? moment.revision : (span.revisionAt(moment.timeMs) ?? 0));
   }
 
+  /** Describes a point, or returns undefined if it is known to be no later than `since`, as for `isUntil`. */
+  async reportAfter(point: Point, since: Moment | undefined): Promise<PointReport | undefined> {
+    if (this.isUntil(point, since)) return undefined;
+    const report = pointReport(point);
+    if (report.time !== undefined || since === undefined || !('timeMs' in since)) return report;
+    const timeMs = await this.#archivedTimeOf(point);
+    if (timeMs === undefined) return report;
+    return timeMs > since.timeMs ? { ...report, time: iso(timeMs) } : undefined;
+  }
+
+  /** The live history has no times from before the API server's start. It stays readable if the archive is not. */
+  async #archivedTimeOf({ span, revision }: Point): Promise<number | undefined> {
+    if (span.source !== 'live' || !this.#mayHaveTimes) return undefined;
+    try {
+      const entry = (await this.#archived()).findLast(({ from, to }) => from < revision && revision <= to);
+      return entry && (await this.#open(entry)).timeOf(revision);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.#mayHaveTimes = false;
+      return undefined;
+    }
+  }
+
   /** Yields the spans that begin at or before `start`, newest first. */
   async *spans(start: Point = this.now): AsyncGenerator<Point> {
     await this.#checkTimeline();
@@ -167,7 +194,7 @@ export class Past {
   endText(): string {
     const { revision, isCut } = this.#searched;
     if (isCut) return `the search stopped at revision ${revision}: name an earlier time`;
-    if (revision <= 1 && this.limitations().length === 0) return 'the history is complete';
+    if (revision <= 1 && this.limitations().length === 0) return COMPLETE;
     return `the history begins at revision ${revision}${this.#archiveHint()}`;
   }
 

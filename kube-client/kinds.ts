@@ -31,7 +31,7 @@ export const readKinds = async (api: KubeClient): Promise<readonly Kind[]> =>
 /** Like `readKinds`, for the resources that have these verbs, and with the groups that may be incomplete. */
 export async function readDiscovery(api: KubeClient, verbs: readonly string[]): Promise<Discovery> {
   const documents = (await Promise.all(['/api', '/apis'].map((path) => api.get(path, DISCOVERY)))) as readonly Groups[];
-  const groups = documents.flatMap(({ items = [] }) => items);
+  const groups = documents.flatMap(({ items }) => items ?? []);
   const stale = groups.filter(({ versions = [] }) => versions.some(({ freshness }) => freshness === 'Stale'));
   return {
     kinds: groups.flatMap((group) => kindsOf(group, verbs)).filter(({ resource }) => !LEFT_OUT.includes(resource)),
@@ -40,7 +40,7 @@ export async function readDiscovery(api: KubeClient, verbs: readonly string[]): 
 }
 
 interface Groups {
-  readonly items?: readonly Group[];
+  readonly items?: readonly Group[] | null;
 }
 
 interface Group {
@@ -54,7 +54,7 @@ interface Group {
       readonly shortNames?: readonly string[];
       readonly responseKind?: { readonly kind: string };
       readonly scope: string;
-      readonly verbs?: readonly string[];
+      readonly verbs?: readonly string[] | null;
     }[];
   }[];
 }
@@ -63,8 +63,8 @@ function kindsOf({ metadata, versions = [] }: Group, needed: readonly string[]):
   const group = metadata?.name ?? '';
   const found = new Map<string, Kind>();
   for (const { version, resources = [] } of versions) {
-    for (const { resource, responseKind, scope, verbs = [], singularResource = '', shortNames = [] } of resources) {
-      if (found.has(resource) || needed.some((verb) => !verbs.includes(verb))) continue;
+    for (const { resource, responseKind, scope, verbs, singularResource = '', shortNames = [] } of resources) {
+      if (found.has(resource) || needed.some((verb) => !verbs?.includes(verb))) continue;
       found.set(resource, {
         kind: responseKind?.kind ?? resource,
         resource: group === '' ? resource : `${resource}.${group}`,

@@ -61,7 +61,7 @@ const MAY_IMPORT = {
   workloads: ['base', 'io', 'pki', 'apiserver'],
   'kube-client': ['base', 'io', 'net', 'pki', 'proto', 'etcd-client', 'apiserver'],
   console: ['base', 'io', 'net', 'proto', 'etcd-client', 'apiserver', 'kube-client', 'history', 'console/page'],
-  'console/page': [],
+  'console/page': ['base'],
   config: [...CORE, 'kube-client'],
   'fault-injection': ['base', 'io', 'proto', 'etcd-client', 'member', 'rpc', 'apiserver'],
   history: [...CORE, 'kube-client', 'config'],

@@ -2,7 +2,9 @@ import type { Authorizer } from '../../apiserver/authz/authorizer.ts';
 import { ApiError } from '../../apiserver/errors.ts';
 import type { ArchiveReader } from '../../history/archive/reader.ts';
 import { isArchivedCluster } from '../../history/by-request/identity.ts';
+import { REQUEST_LIMITS } from '../../history/by-request/limits.ts';
 import { RequestSession } from '../../history/by-request/session.ts';
+import { iso } from '../../history/coverage.ts';
 import { momentOf } from '../../history/parameters.ts';
 import { readPast, withNotes } from '../../history/read.ts';
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
@@ -10,6 +12,7 @@ import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { type PastOperation, type PastParameters, searchOf } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
+import type { ArchiveEnd } from '../page/contract.ts';
 import { rightsOf } from './access.ts';
 
 /** Opens the archive as it is now, for the time of `work`. Errors: any, whose message has no credentials. */
@@ -24,17 +27,25 @@ export class ClusterArchive {
     this.#open = open;
   }
 
-  /** Responds as /keelson/v1 does to the user of `api`. Errors: StatusError, 429 while it is busy. */
-  async ask(api: KubeClient, operation: PastOperation, parameters: PastParameters): Promise<unknown> {
+  /** Returns the report that /keelson/v1 would give the user of `api`. Errors: StatusError, 429 while it is busy. */
+  async ask(
+    api: KubeClient,
+    operation: PastOperation,
+    parameters: PastParameters,
+  ): Promise<{ readonly report: unknown; readonly end: ArchiveEnd }> {
     if (this.#readers >= CONSOLE_LIMITS.archiveReaders)
       throw new StatusError(429, 'other requests are reading the archive, please try again later');
     this.#readers++;
+    const openedMs = Date.now();
     try {
-      return await this.#open((reader) =>
-        respond({ reader, api }, operation, parameters).catch((error: unknown) => {
+      return await this.#open(async (reader) => {
+        const report = await respond({ reader, api }, operation, parameters).catch((error: unknown) => {
           throw error instanceof ApiError ? new StatusError(error.code, error.message) : error;
-        }),
-      );
+        });
+        const { recording, last } = reader;
+        const isStopped = recording !== undefined && openedMs - last.toMs > REQUEST_LIMITS.stoppedMs;
+        return { report, end: { time: iso(last.toMs), isStopped } };
+      });
     } finally {
       this.#readers--;
     }
@@ -99,5 +110,5 @@ async function confirmNamespace({ reader, api }: Call, namespace: string): Promi
 const unconfirmed = (namespace: string): StatusError =>
   new StatusError(
     403,
-    `cannot confirm that the archive has the namespace ${namespace}: it is new or not recorded, or you may not get it`,
+    `cannot confirm that the archive has the namespace ${namespace}: it is new or not recorded, or you may not get it. Enter a namespace in which you have permissions`,
   );

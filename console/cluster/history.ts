@@ -1,9 +1,12 @@
+import type { KubeObject } from '../../apiserver/scheme/json.ts';
+import { type ChangesReport, hasFormerUid } from '../../history/changes.ts';
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { askPast, NO_HISTORY } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
-import type { History, Version } from '../page/contract.ts';
+import type { History, Origin, Version } from '../page/contract.ts';
 import type { ObjectPath } from './object-path.ts';
 import { versionOf } from './version.ts';
 
@@ -62,11 +65,33 @@ export async function historyOf(
     if (before === 'compacted')
       return { versions: [...versions, { ...versionOf(object, undefined), writers: [] }], end: 'compacted' };
     // An earlier object of the same name has a history of its own.
-    if (before === 'absent' || before.metadata.uid !== object.metadata.uid)
-      return { versions: [...versions, versionOf(object, undefined)], end: 'created' };
+    if (before === 'absent' || before.metadata.uid !== object.metadata.uid) {
+      const end = await originOf(api, path, object);
+      const first = { ...versionOf(object, undefined), ...(end !== 'created' && { writers: [] }) };
+      return { versions: [...versions, first], end };
+    }
     versions.push(reveals ? versionOf(object, before) : versionOf(masked(object, before), masked(before)));
     object = before;
     if (versions.length === CONSOLE_LIMITS.historyPage) return { versions, end: 'more' };
+  }
+}
+
+/** Returns how the first version came to be. After an undelete, its managedFields are those of earlier writes. */
+async function originOf(api: KubeClient, path: ObjectPath, first: StoredObject): Promise<Origin> {
+  const { resource, namespace, name } = path;
+  const revision = revisionOf(first);
+  const write = { namespace, since: String(revision - 1), until: String(revision), filter: `${resource}/${name}` };
+  try {
+    const report = (await askPast(api, 'diff', {
+      ...write,
+      each: 'true',
+      generated: 'true',
+    })) as Partial<ChangesReport>;
+    const event = report.changes?.find((change) => change.name === name)?.event;
+    return event === 'created' || event === 'undeleted' ? event : 'created or undeleted';
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    return error.status === NO_HISTORY && !hasFormerUid(first as KubeObject) ? 'created' : 'created or undeleted';
   }
 }
 

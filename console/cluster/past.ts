@@ -9,7 +9,7 @@ import {
 } from '../../kube-client/past.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
-import type { PastName } from '../page/contract.ts';
+import type { ArchiveEnd, PastName } from '../page/contract.ts';
 import { rightsOf } from './access.ts';
 import type { ClusterArchive } from './archive.ts';
 
@@ -24,6 +24,8 @@ export interface PastOptions {
 /** The past of the cluster for one request of a user: from the API server, or else from the archive. */
 export class Past implements PastCluster {
   readonly api: KubeClient;
+  /** Set once a report has come from the archive. */
+  archiveEnd: ArchiveEnd | undefined;
   readonly #options: PastOptions;
   readonly #isAllowed: ReturnType<typeof rightsOf>;
   /** Set once the API server has said that it has no history. */
@@ -57,7 +59,11 @@ export class Past implements PastCluster {
   }
 
   async #askOnce(operation: PastOperation, parameters: PastParameters): Promise<unknown> {
-    if (this.#archive !== undefined) return this.#archive.ask(this.api, operation, parameters);
+    if (this.#archive !== undefined) {
+      const { report, end } = await this.#archive.ask(this.api, operation, parameters);
+      this.archiveEnd = end;
+      return report;
+    }
     try {
       return await askPast(this.api, operation, parameters);
     } catch (error) {

@@ -22,6 +22,9 @@ export interface Planned {
   readonly update?: { readonly current: StoredObject; readonly wanted: StoredObject; readonly write: Write };
 }
 
+const OVERWRITTEN =
+  "to reverse that too, revert the later changes first, or return to an earlier version on the object's page";
+
 /** Plans the revert of one object, as `keelson revert` does. Errors: StatusError. */
 export async function planStep(past: PastCluster, parameters: PastParameters): Promise<Planned> {
   const plan = await planRevert(past, parameters);
@@ -31,6 +34,7 @@ export async function planStep(past: PastCluster, parameters: PastParameters): P
     ...claims.map((claim) => `${claim.kind} ${claim.name}: ${claim.notes.join('; ')}`),
     ...plan.notes,
   ];
+  if (notes.some((note) => note.includes('changed again later'))) notes.push(OVERWRITTEN);
   if (step?.wanted === undefined) return { notes, isWithheld: step !== undefined && step.action !== 'none' };
   const [current, wanted] = objectsOf(step);
   return { notes, isWithheld: false, update: { current, wanted, write: { step, parameters } } };

@@ -9,15 +9,19 @@ import { readPages } from './pages.ts';
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 interface Table {
-  readonly columnDefinitions?: readonly { readonly name: string; readonly priority?: number }[];
-  readonly rows?: readonly { readonly cells: readonly unknown[]; readonly object: { readonly metadata: Metadata } }[];
+  readonly columnDefinitions?: readonly { readonly name: string; readonly priority?: number }[] | null;
+  /** kube-apiserver writes an empty list as null. */
+  readonly rows?:
+    | readonly { readonly cells: readonly unknown[] | null; readonly object: { readonly metadata: Metadata } }[]
+    | null;
 }
 
 interface Metadata {
   readonly name: string;
   readonly namespace?: string;
   readonly uid: string;
-  readonly creationTimestamp?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly creationTimestamp?: string | null;
   readonly deletionTimestamp?: string;
   readonly ownerReferences?: readonly { readonly uid: string; readonly controller?: boolean }[];
 }
@@ -40,7 +44,7 @@ export async function objectTree(api: KubeClient, kinds: readonly Kind[], asked:
   const wanted = kinds.filter(({ namespaced }) => namespaced === (asked !== ''));
   const namespace = asked === ALL ? '' : asked;
   if (namespace !== '' && (await isMissing(api, namespace)))
-    return { isMissing: true, roots: [], forbidden: [], truncated: [], failed: [] };
+    return { isMissing: true, resources: {}, roots: [], forbidden: [], truncated: [], failed: [] };
   const events = await readEvents(api, namespace);
   const found: (readonly Found[])[] = [];
   const budget = { leftBytes: CONSOLE_LIMITS.treeBytes };
@@ -66,6 +70,9 @@ export async function objectTree(api: KubeClient, kinds: readonly Kind[], asked:
     a.resource < b.resource ? -1 : 1;
   return {
     isMissing: false,
+    resources: Object.fromEntries(
+      wanted.map(({ resource, kind, group, plural, shortNames }) => [resource, { kind, group, plural, shortNames }]),
+    ),
     roots: treesOf(found.flat()),
     forbidden: forbidden.sort(),
     truncated: truncated.sort(byResource),
@@ -74,25 +81,27 @@ export async function objectTree(api: KubeClient, kinds: readonly Kind[], asked:
 }
 
 /** Reports whether a namespace is known not to exist. A list in such a namespace succeeds, and is empty. */
-async function isMissing(api: KubeClient, namespace: string): Promise<boolean> {
+export async function isMissing(api: KubeClient, namespace: string): Promise<boolean> {
   if (!/^[a-z0-9-]+$/.test(namespace)) return true;
   return (await api.send({ path: `/api/v1/namespaces/${namespace}` })).status === 404;
 }
 
 function objectsOf(
   kind: Kind,
-  { columnDefinitions = [], rows = [] }: Table,
+  { columnDefinitions, rows }: Table,
   events: ReadonlyMap<string, readonly EventLine[]>,
 ): readonly Found[] {
-  return rows.map(({ cells, object: { metadata } }) => {
-    const { name, namespace = '', uid, ownerReferences = [] } = metadata;
-    const columns = columnDefinitions.flatMap(({ name: title, priority = 0 }, i) => {
-      const value = String(cells[i] ?? '');
+  return (rows ?? []).map(({ cells, object: { metadata } }) => {
+    const { name, namespace = '', uid, labels, ownerReferences = [] } = metadata;
+    const columns = (columnDefinitions ?? []).flatMap(({ name: title, priority = 0 }, i) => {
+      const value = String(cells?.[i] ?? '');
       const isShown = priority === 0 && !['Name', 'Age', 'Created At'].includes(title);
       return isShown && !['', '<none>', '<unset>'].includes(value) ? [{ name: title, value }] : [];
     });
     const node = {
       kind: kind.kind,
+      resource: kind.resource,
+      ...(labels && { labels }),
       name,
       namespace,
       path: `${listPath(kind, namespace)}/${encodeURIComponent(name)}`,

@@ -1,3 +1,5 @@
+import type { KubeObject } from '../../apiserver/scheme/json.ts';
+import { endsUndelete } from '../../history/changes.ts';
 import { changesBetween } from '../../kube-client/objects/changes.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { writersOf } from '../../kube-client/objects/writers.ts';
@@ -14,7 +16,7 @@ export function versionOf(object: StoredObject, before: StoredObject | undefined
   const changes = wanted.length > 0 ? wanted : all;
   return {
     resourceVersion: object.metadata.resourceVersion ?? '',
-    writers: writersOf(object, before),
+    writers: endsUndelete((before ?? {}) as KubeObject, object as KubeObject) ? [] : writersOf(object, before),
     changes: changes.slice(0, CONSOLE_LIMITS.maxChanges),
     moreChanges: Math.max(0, changes.length - CONSOLE_LIMITS.maxChanges),
     statusOnly: before !== undefined && wanted.length === 0,

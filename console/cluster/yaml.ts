@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { stringify } from 'yaml';
 import { lineDiff } from '../../kube-client/objects/line-diff.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
@@ -9,6 +10,16 @@ export function yamlOf({ metadata: { managedFields: _, ...metadata }, ...rest }:
   // YAML 1.1 quotes words such as `on` and `no`, which Kubernetes reads as booleans.
   const options = { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false, sortMapEntries: true } as const;
   return stringify({ metadata, ...rest }, options);
+}
+
+/** Returns the decoded values of a Secret as a YAML comment, or '' for any other object. */
+export function decodedValuesOf({ apiVersion, kind, data }: StoredObject): string {
+  if (apiVersion !== 'v1' || kind !== 'Secret' || !data) return '';
+  const values = Object.entries(data).map(([key, text]) => {
+    const bytes = Buffer.from(String(text), 'base64');
+    return [key, isUtf8(bytes) ? bytes.toString() : `(${bytes.length} bytes that are not text)`];
+  });
+  return `${stringify({ 'data, decoded': Object.fromEntries(values) }, { lineWidth: 0 }).replace(/^(?=.)/gm, '# ')}\n`;
 }
 
 /**

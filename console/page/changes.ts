@@ -4,7 +4,7 @@ import type { Changes, PastChange } from './contract.ts';
 import { diffElement, fieldLines, writersText } from './diff.ts';
 import { button, type Child, field, filterInput, h, hint, update } from './dom.ts';
 import { failure } from './notice.ts';
-import { periodView } from './period.ts';
+import { type Listing, periodView } from './period.ts';
 import { offerRevert } from './revert.ts';
 import { pointText } from './text.ts';
 import { undeleteButton } from './undelete.ts';
@@ -20,11 +20,12 @@ export function changesView(namespace: string): View {
   return periodView(namespace, { name: 'changes', title: 'Changes', fields, read });
 }
 
-async function read(query: Query, reload: () => void): Promise<readonly Child[]> {
+async function read(query: Query, reload: () => void): Promise<Listing> {
   const list = h('ol', { class: 'plain' });
   const end = h('div');
-  const add = async (until: Query): Promise<void> => {
-    const { changes, notes, older } = await get<Changes>('/api/changes', { ...query, ...until });
+  const add = async (until: Query): Promise<Changes> => {
+    const page = await get<Changes>('/api/changes', { ...query, ...until });
+    const { changes, notes, older } = page;
     const items = changes.map((change) => itemOf(change, query['namespace'] === '', reload));
     list.append(...items);
     // The keyboard continues with the new rows. This does nothing for the first ones, which are not on the page yet.
@@ -36,11 +37,12 @@ async function read(query: Query, reload: () => void): Promise<readonly Child[]>
         .finally(() => (more.disabled = false));
     });
     const isEmpty = list.children.length === 0;
-    update(end, isEmpty && h('p', {}, 'No change was found.'), ...notes.map(hint));
+    const none = query['filter'] ? 'No change in this period matches the filter.' : 'No change was found.';
+    update(end, isEmpty && h('p', {}, none), ...notes.map(hint));
     if (older !== undefined) end.append(more);
+    return page;
   };
-  await add({});
-  return [list, end];
+  return { ...(await add({})), children: [list, end] };
 }
 
 function itemOf(change: PastChange, withNamespace: boolean, reload: () => void): HTMLElement {
@@ -69,6 +71,7 @@ function actionOf(change: PastChange, reload: () => void): Child {
   const { group, resource, kind, namespace, name, point, action } = change;
   if (action !== 'revert') return action === 'undelete' && undeleteButton(change, point, reload);
   const what = `the change of ${kind} ${name}`;
-  const onclick = (): void => offerRevert(what, { group, resource, namespace, name, revision: point.revision }, reload);
+  const onclick = (): void =>
+    offerRevert(what, { group, resource, namespace, name, revision: point.revision }, { namespace, reverted: reload });
   return button('Revert…', onclick, { 'aria-label': `Revert ${what}` });
 }

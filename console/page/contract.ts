@@ -1,5 +1,7 @@
 /** The JSON messages between the page and the console's server. */
 
+import type { ResourceNames } from '../../base/object-filter.ts';
+
 /** The signed-in user and the available features. */
 export interface SessionInfo {
   readonly user: string;
@@ -86,6 +88,9 @@ export interface EventLine {
 /** An object and its dependents. */
 export interface TreeNode {
   readonly kind: string;
+  /** Such as `deployments.apps`. */
+  readonly resource: string;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly name: string;
   readonly namespace: string;
   /** The object's path in the Kubernetes API. */
@@ -104,6 +109,8 @@ export interface TreeNode {
 export interface ObjectTree {
   /** Whether the namespace is known not to exist. */
   readonly isMissing: boolean;
+  /** The names of each node's `resource`. */
+  readonly resources: Readonly<Record<string, ResourceNames>>;
   readonly roots: readonly TreeNode[];
   /** Resources that the user may not list. */
   readonly forbidden: readonly string[];
@@ -130,7 +137,13 @@ export interface ObjectView {
 
 export interface StatusSummary {
   readonly fields: readonly { readonly name: string; readonly value: string }[];
-  readonly conditions: readonly { readonly type: string; readonly status: string; readonly detail: string }[];
+  /** The states of a Pod's containers come first. */
+  readonly conditions: readonly {
+    readonly type: string;
+    readonly status: string;
+    readonly detail: string;
+    readonly isProblem: boolean;
+  }[];
 }
 
 export interface Version {
@@ -159,14 +172,17 @@ export interface Change {
   readonly after?: string;
 }
 
+/** How an object has come into existence. */
+export type Origin = 'created' | 'undeleted' | 'created or undeleted';
+
 export interface History {
   /** The versions, newest first. */
   readonly versions: readonly Version[];
   /**
-   * Why the list ends. `created`: it includes the object's first version. `compacted`: the store has discarded earlier
+   * Why the list ends. An origin: it includes the object's first version. `compacted`: the store has discarded earlier
    * versions. `more`: older versions can be requested.
    */
-  readonly end: 'created' | 'compacted' | 'more';
+  readonly end: Origin | 'compacted' | 'more';
   /** Whether the user may update the object. */
   readonly mayRevert: boolean;
 }
@@ -209,27 +225,38 @@ export interface PastPoint {
   readonly time?: string;
 }
 
-export interface DeletedObjects {
+export interface ArchiveEnd {
+  readonly time: string;
+  /** Whether a running recording would have written since. */
+  readonly isStopped: boolean;
+}
+
+/** What a list of past writes lacks. */
+export interface Coverage {
+  readonly notes: readonly string[];
+  /** Set if the list comes from an archive alone. */
+  readonly archiveEnd?: ArchiveEnd;
+}
+
+export interface DeletedObjects extends Coverage {
   /** Newest first. */
   readonly objects: readonly (PastName & { readonly deleted: PastPoint; readonly mayUndelete: boolean })[];
-  readonly notes: readonly string[];
 }
 
 /** One write of an object. */
 export interface PastChange extends PastName {
   readonly path: string;
   readonly point: PastPoint;
-  readonly event: 'created' | 'changed' | 'terminating' | 'deleted';
+  readonly event: Origin | 'changed' | 'terminating' | 'deleted';
   readonly version: Version;
   readonly lines: readonly DiffLine[];
   /** The action that reverses it, if the user may perform that. */
   readonly action?: 'revert' | 'undelete';
 }
 
-export interface Changes {
+export interface Changes extends Coverage {
   /** Newest first. */
   readonly changes: readonly PastChange[];
-  readonly notes: readonly string[];
   /** The `until` of the next request, if the period has older changes. */
   readonly older?: number;
 }

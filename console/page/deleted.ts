@@ -6,12 +6,15 @@ import { pointText } from './text.ts';
 import { undeleteButton } from './undelete.ts';
 import type { View } from './view.ts';
 
-/** Lists the deleted objects of a namespace and the deleted namespaces, and undeletes them. */
+/** Lists the deleted objects of a namespace or of the whole cluster, and undeletes them. */
 export const deletedView = (namespace: string): View =>
   periodView(namespace, {
     name: 'deleted',
     title: 'Deleted objects',
-    read: async (query, reload) => contents(await get<DeletedObjects>('/api/deleted', query), reload),
+    async read(query, reload) {
+      const deleted = await get<DeletedObjects>('/api/deleted', query);
+      return { ...deleted, children: contents(deleted, reload) };
+    },
   });
 
 function contents({ objects, notes }: DeletedObjects, reload: () => void): readonly Child[] {
@@ -30,6 +33,7 @@ function contents({ objects, notes }: DeletedObjects, reload: () => void): reado
     objects.length === 0
       ? h('p', {}, 'No deletion was found.')
       : h('table', {}, h('thead', {}, h('tr', {}, ...head, action)), h('tbody', {}, ...objects.map(row))),
-    ...[...notes, 'objects that a controller owns are not listed: they come back with their owner'].map(hint),
+    ...notes.map(hint),
+    hint('objects that a controller owns come back with their owner. Deleted namespaces are under (all namespaces)'),
   ];
 }

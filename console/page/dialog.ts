@@ -41,6 +41,8 @@ export function openDialog(action: string, plan: () => Promise<Stage>): void {
   const failed = (title: string, error: unknown): Stage | undefined =>
     isSignedOut(error) ? undefined : { title, content: [h('p', {}, textOf(error))], isFailure: true };
   const run = async (work: () => Promise<Stage>): Promise<void> => {
+    // The action replaces the button that has opened the dialog, to which the focus would return.
+    dialog.addEventListener('close', () => document.getElementById('main')?.focus({ preventScroll: true }));
     draw({ title: `The ${action} is running …`, content: [h('p', {}, 'It continues if you close this.')] });
     const result = await work().catch((error: unknown) => failed(`The ${action} has failed.`, error));
     if (result === undefined) return;

@@ -33,11 +33,17 @@ export const field = (label: string, input: HTMLElement): HTMLElement =>
   h('span', { class: 'field' }, h('label', { for: input.id }, label), input);
 
 export const filterInput = (value: string): HTMLInputElement =>
-  h('input', { id: 'filter', type: 'search', placeholder: 'name or kind', autocomplete: 'off', value });
+  h('input', {
+    id: 'filter',
+    type: 'search',
+    placeholder: 'such as deploy/web',
+    autocomplete: 'off',
+    value,
+  });
 
-/** Renders a note of the server as a sentence. */
+/** Renders a note of the server as a sentence. A field at its start, as in `spec.replicas stays`, keeps its case. */
 export const hint = (note: string): HTMLElement =>
-  h('p', { class: 'hint' }, `${note.charAt(0).toUpperCase()}${note.slice(1)}.`);
+  h('p', { class: 'hint' }, `${note.replace(/^[a-z](?=[a-z]*[,:]? (?!stays))/, (first) => first.toUpperCase())}.`);
 
 /** Returns a colored dot. The text beside it must carry the same meaning. */
 export const dot = (mark: 'good' | 'warn' | 'bad'): HTMLElement =>

@@ -130,12 +130,9 @@ export class HistoryPanel {
     const { writers, changes, resourceVersion } = version;
     const time = writers.reduce((latest, each) => (each.time > latest ? each.time : latest), '');
     const who = writersText(version) || 'unknown writer';
+    const end = isLast ? this.#end : 'more';
     const fallback =
-      isLast && this.#end === 'created'
-        ? 'created it'
-        : isLast && this.#end === 'compacted'
-          ? 'oldest available version'
-          : 'no field changed';
+      end === 'more' ? 'no field changed' : end === 'compacted' ? 'oldest available version' : `${end} it`;
     return [
       h('span', { class: 'who' }, who),
       h(
@@ -207,9 +204,10 @@ export class HistoryPanel {
 
   #revert(version: string): void {
     const what = `${this.#current?.kind} ${this.#current?.name} to version ${version}`;
-    offerRevert(what, { ...this.query, version }, () => {
+    const reverted = (): void => {
       this.#chosen = undefined;
       this.#reverted();
-    });
+    };
+    offerRevert(what, { ...this.query, version }, { namespace: this.#current?.namespace ?? '', reverted });
   }
 }

@@ -9,6 +9,8 @@ const CLUSTER = '';
 /** The value that selects all namespaces. */
 export const EVERYWHERE = '*';
 
+const TYPE_IT = 'You may not list namespaces: type yours, and press Enter.';
+
 const NAMES: Readonly<Record<string, string>> = {
   [CLUSTER]: '(the cluster itself)',
   [EVERYWHERE]: '(all namespaces)',
@@ -37,7 +39,7 @@ export function namespaceField(
     };
   const draw = (): void => {
     if (names === null) {
-      if (list.parentNode !== null) list.replaceWith(text);
+      if (list.parentNode !== null) list.replaceWith(text, h('span', { class: 'hint' }, TYPE_IT));
       return;
     }
     const all = [...new Set([...(view === 'objects' ? [CLUSTER] : []), EVERYWHERE, ...names, namespace])];

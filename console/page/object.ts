@@ -61,7 +61,7 @@ export function objectView(path: string): View {
     closeDialog();
     history.gone();
     const text = seen === undefined ? `${name} does not exist.` : `${seen.kind} ${name} has been deleted.`;
-    const undelete = h('a', { href: hrefOf('deleted', namespace) }, 'Undelete');
+    const undelete = seen && h('a', { href: hrefOf('deleted', namespace) }, 'Undelete');
     update(head, h('h1', {}, text), h('p', { class: 'links' }, changes(), undelete));
   }
   return { title: name, element, run: (signal) => repeat(EVERY_MS, signal, refresh, failed) };
@@ -82,7 +82,7 @@ function headOf({ kind, name, namespace, apiVersion, owners }: ObjectView, chang
       'p',
       { class: 'links' },
       h('span', {}, `${apiVersion} in `, place, ...owners.map(owner)),
-      h('a', { href: hrefOf('objects', namespace, { filter: `${kind} ${name}` }) }, 'Its dependents'),
+      h('a', { href: hrefOf('objects', namespace, { filter: `${kind}/${name}` }) }, 'Its dependents'),
       changes,
     ),
   ];
@@ -92,8 +92,13 @@ function statusOf({ status: { fields, conditions } }: ObjectView): readonly Node
   if (fields.length + conditions.length === 0) return [];
   const field = ({ name, value }: (typeof fields)[number]): Node =>
     h('span', {}, h('span', { class: 'label' }, `${name} `), value);
-  const condition = ({ type, status, detail }: (typeof conditions)[number]): Node =>
-    h('li', {}, h('strong', {}, `${type}: ${status}`), h('span', { class: 'label' }, ` ${detail}`));
+  const condition = ({ type, status, detail, isProblem }: (typeof conditions)[number]): Node =>
+    h(
+      'li',
+      {},
+      h('strong', { class: isProblem ? 'alarm' : '' }, `${isProblem ? '! ' : ''}${type}: ${status}`),
+      h('span', { class: 'label' }, ` ${detail}`),
+    );
   return [
     h('h2', {}, 'Status'),
     h('p', { class: 'state' }, ...fields.map(field)),

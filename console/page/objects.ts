@@ -1,3 +1,4 @@
+import { matchesWord, wordsOf } from '../../base/object-filter.ts';
 import { hrefOf, options, setOption } from './address.ts';
 import { get } from './api.ts';
 import type { EventLine, ObjectTree, TreeNode } from './contract.ts';
@@ -52,7 +53,7 @@ export function objectsView(namespace: string): View {
   let latest: ObjectTree | undefined;
   const redraw = (): void => {
     if (latest === undefined) return;
-    update(trees, ...contents(latest, { ...place(), namespace, filter: filter.value.trim().toLowerCase(), redraw }));
+    update(trees, ...contents(latest, { ...place(), namespace, filter: filter.value.trim(), redraw }));
   };
   filter.oninput = () => {
     setOption('filter', filter.value);
@@ -74,13 +75,22 @@ export function objectsView(namespace: string): View {
 
 const NOT_WELL = 'some objects are not ready or have failed';
 
-function contents({ isMissing, roots, forbidden, truncated, failed }: ObjectTree, drawing: Drawing): readonly Child[] {
+function contents(
+  { isMissing, resources, roots, forbidden, truncated, failed }: ObjectTree,
+  drawing: Drawing,
+): readonly Child[] {
   const { namespace, filter, open } = drawing;
   if (isMissing) {
     const link = h('a', { href: hrefOf('deleted', namespace) }, 'Look for it among the deleted objects');
     return [h('p', {}, `The namespace ${namespace} does not exist. `, link)];
   }
-  const shown = roots.flatMap((root) => filtered(root, filter) ?? []);
+  const words = wordsOf(filter);
+  const matches = ({ resource: key, name, labels, columns }: TreeNode): boolean => {
+    const resource = resources[key];
+    const details = columns.map(({ value }) => value);
+    return words.every((word) => resource && matchesWord(word, { resource, name, labels, details }));
+  };
+  const shown = roots.flatMap((root) => filtered(root, matches) ?? []);
   const groups = [...new Set(shown.map(({ kind }) => kind))].map((kind) => {
     const nodes = shown.filter((node) => node.kind === kind);
     const key = `${kind}${filter === '' ? '' : ' filtered'}`;
@@ -165,9 +175,9 @@ function emptyText(filter: string, forbidden: readonly string[]): string {
 }
 
 /** Returns the node with its matching descendants, or undefined if nothing matches. */
-function filtered(node: TreeNode, filter: string): TreeNode | undefined {
-  if (filter === '' || `${node.kind} ${node.name}`.toLowerCase().includes(filter)) return node;
-  const owned = node.owned.flatMap((each) => filtered(each, filter) ?? []);
+function filtered(node: TreeNode, matches: (node: TreeNode) => boolean): TreeNode | undefined {
+  if (matches(node)) return node;
+  const owned = node.owned.flatMap((each) => filtered(each, matches) ?? []);
   return owned.length === 0 ? undefined : { ...node, owned };
 }
 

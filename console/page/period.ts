@@ -1,8 +1,9 @@
 import { options, setOption } from './address.ts';
+import type { Coverage } from './contract.ts';
 import { button, type Child, field, h, update } from './dom.ts';
 import { EVERYWHERE, nameOf, namespaceField } from './namespaces.ts';
 import { loading, recovered, refreshFailure } from './notice.ts';
-import { clock } from './text.ts';
+import { age, clock } from './text.ts';
 import type { View } from './view.ts';
 
 const PERIODS = [
@@ -13,6 +14,10 @@ const PERIODS = [
 ];
 const USUAL = '60';
 
+export interface Listing extends Pick<Coverage, 'archiveEnd'> {
+  readonly children: readonly Child[];
+}
+
 export interface PeriodParts {
   /** The view's name in the address. */
   readonly name: string;
@@ -20,7 +25,7 @@ export interface PeriodParts {
   /** Further inputs. Each is kept in the option that has the name of its id. */
   readonly fields?: readonly HTMLElement[];
   /** Returns the content for a query of `namespace`, `since` and the options. Errors: RequestError. */
-  read(query: Readonly<Record<string, string>>, reload: () => void): Promise<readonly Child[]>;
+  read(query: Readonly<Record<string, string>>, reload: () => void): Promise<Listing>;
 }
 
 /**
@@ -42,13 +47,20 @@ export function periodView(chosen: string, { name, title, fields = [], read }: P
     const since = new Date(now.getTime() - Number(period.value) * 60_000).toISOString();
     update(content, loading());
     update(asOf);
-    const show = (children: readonly Child[]): void => {
+    const show = ({ children, archiveEnd }: Listing): void => {
       recovered();
-      update(asOf, ` as of ${clock(now.toISOString())}`);
-      content.replaceChildren(h('div', {}, ...children));
+      update(asOf, ` as of ${clock(archiveEnd?.time ?? now.toISOString())}`);
+      const warning =
+        archiveEnd?.isStopped &&
+        h(
+          'p',
+          { class: 'alarm', role: 'alert' },
+          `The archive ended ${age(archiveEnd.time)} ago, and later changes are missing. Check that the recording runs.`,
+        );
+      content.replaceChildren(h('div', {}, warning, ...children));
     };
     read({ ...options(), namespace: namespace === EVERYWHERE ? '' : namespace, since }, reload).then(
-      (children) => id === reads && show(children),
+      (listing) => id === reads && show(listing),
       (error: unknown) => id === reads && refreshFailure(error),
     );
   };

@@ -2,10 +2,12 @@ import { post } from './api.ts';
 import type { PastName, PastPoint, Undeletion } from './contract.ts';
 import { openDialog, type Stage } from './dialog.ts';
 import { button, type Child, h, hint } from './dom.ts';
-import { plural, pointText } from './text.ts';
+import { inNamespace, plural, pointText } from './text.ts';
 
 /** The rows of a dialog. Failures come first, and then other objects with notes. */
 const MAX_ROWS = 300;
+/** The rows of each kind for objects without a note. */
+const PLAIN_ROWS = 10;
 
 type Outcome = Undeletion['objects'][number];
 
@@ -23,7 +25,7 @@ export function undeleteButton(object: PastName, deleted: PastPoint, undeleted: 
       return resultOf(await post<Undeletion>('/api/undelete', request).finally(undeleted));
     };
     const taken = blocked ? ' Some names are taken; those objects stay as they are.' : '';
-    const text = `This restores ${plural(count, 'object')} as of ${pointText(point)}.${taken}${failuresOf(dryRun)}`;
+    const text = `This restores ${plural(count, 'object')}${inNamespace(namespace)} as of ${pointText(point)}.${taken}${failuresOf(dryRun)}`;
     return {
       title: `Undelete ${kind} ${name}?`,
       content: [h('p', {}, text), ...outcomes(dryRun, 'to restore')],
@@ -66,8 +68,14 @@ function outcomes({ objects, notes }: Undeletion, restoredText: string): readonl
       ),
       h('td', { class: isBad(one) ? 'alarm' : '' }, isRestored(one) ? restoredText : one.outcome),
     );
-  const rows = objects.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_ROWS);
-  const more = objects.length > MAX_ROWS && hint(`and ${objects.length - MAX_ROWS} more`);
+  const kinds = [...new Set(objects.map(({ kind }) => kind))].map((kind) => objects.filter((one) => one.kind === kind));
+  const rows = kinds
+    .flatMap((all) => all.filter((one, i) => i < PLAIN_ROWS || !isRestored(one) || one.notes.length > 0))
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, MAX_ROWS);
+  const more = objects.length > rows.length && hint(`and ${objects.length - rows.length} more`);
+  const counts =
+    objects.length > 1 && h('p', {}, `By kind: ${kinds.map((all) => `${all[0]?.kind} ${all.length}`).join(', ')}.`);
   const table = h('table', {}, h('tbody', {}, ...rows.map(row)));
-  return [...notes.map(hint), h('div', { class: 'outcomes', tabindex: '0' }, table, more)];
+  return [counts, ...notes.map(hint), h('div', { class: 'outcomes', tabindex: '0' }, table, more)];
 }

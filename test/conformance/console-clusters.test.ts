@@ -15,6 +15,7 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { KubeClient, successOf } from '../../kube-client/client.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { Page } from '../console/browser-requests.ts';
+import { Browser, chromium } from '../kit/browser.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type Store, startRealEtcd } from '../kit/etcd.ts';
 import { ADMIN_TOKEN, startKubeMaster, writeKubeconfig, writeTokens } from '../kit/kubernetes.ts';
@@ -139,6 +140,7 @@ describe('keelson console, with an archive in S3', { timeout: 600_000 }, () => {
     ]);
     await ok(page.post('/api/undelete', { ...HOURS, at: (found?.deleted.revision ?? 0) - 1 }));
     assert.equal((await read(`${SHOP}/configmaps/hours`)).metadata.uid, metadata.uid);
+    assert.equal((await linesOf(page))[0], 'ConfigMap hours undeleted -');
   });
 
   describe('on a recorded kube-apiserver', () => {
@@ -219,21 +221,41 @@ describe('keelson console, with an archive in S3', { timeout: 600_000 }, () => {
     });
 
     it('reverts and undeletes from the archive, as that user', async () => {
-      const { changes } = await ok(dev.get<Changes>('/api/changes', { ...PERIOD, filter: 'prices' }));
+      const { changes } = await ok(dev.get<Changes>('/api/changes', { ...PERIOD, filter: 'cm/prices deployer' }));
       assert.equal(changes[0]?.version.writers[0]?.manager, 'deployer');
       const target = { ...HOURS, name: 'prices', revision: changes[0].point.revision };
       const { offer } = await ok(dev.post<Reversion>('/api/revert/plan', target));
       await ok(dev.post('/api/revert', { offer }));
-      const { objects } = await ok(dev.get<DeletedObjects>('/api/deleted', PERIOD));
+      const { objects, archiveEnd } = await ok(dev.get<DeletedObjects>('/api/deleted', PERIOD));
       assert.deepEqual(
         objects.map(({ name }) => name),
         ['hours'],
       );
+      assert.ok(Date.parse(archiveEnd?.time ?? '') >= Date.parse(objects[0]?.deleted.time ?? ''));
       const point = (objects[0]?.deleted.revision ?? 0) - 1;
       const plan = await ok(dev.post<Undeletion>('/api/undelete', { ...HOURS, at: point, dryRun: true }));
       await ok(dev.post('/api/undelete', { ...HOURS, at: plan.point.revision }));
       for (const name of ['prices', 'hours'])
         assert.deepEqual((await cluster.read(`${SHOP}/configmaps/${name}`))['data'], { value: '3' });
+    });
+
+    it('shows Objects, Changes and Deleted in a browser', async (t) => {
+      const found = chromium();
+      if (found === undefined) return t.skip('there is no Chromium that runs');
+      const browser = await Browser.start(found.path, at('profile'), found.env);
+      t.after(() => browser.close());
+      await browser.open(`${url}/#objects/shop?filter=cm`);
+      await browser.tabTo('Bearer token of a user of the cluster');
+      await browser.type(ADMIN_TOKEN);
+      await browser.press('Enter');
+      await browser.waitFor(/Deleted[\s\S]*ConfigMap hours[\s\S]*ConfigMap prices/);
+      assert.doesNotMatch(await browser.evaluate<string>('document.body.innerText'), /Top|Could not read/);
+      await untilArchived('ConfigMap hours undeleted -');
+      await browser.click('Changes');
+      await browser.waitFor(/ConfigMap hours undeleted\n[\s\S]*prices changed by deployer/);
+      await browser.click('Deleted');
+      await browser.waitFor(/Secret pin/);
+      assert.doesNotMatch(await browser.evaluate<string>('document.body.innerText'), /hours/);
     });
 
     it("returns to a version of the cluster's own history, although the status has changed", async () => {

@@ -116,8 +116,10 @@ describe('the console in an incident', {
     await browser.tabTo('Revert');
     const changed = `[...document.querySelectorAll('dialog :is(.added, .removed)')].map((line) => line.textContent)`;
     assert.deepEqual(await browser.evaluate(changed), ['-   tea: "300"', '+   tea: "3"']);
+    await browser.waitFor(/in the namespace shop/, 0);
     await browser.press('Enter');
     await browser.waitFor(/Reverted the change of ConfigMap prices[\s\S]*data\.tea "300" → "3"/);
+    await browser.until(`document.activeElement.id === 'main'`);
     await enter('Undelete ConfigMap hours');
     await enter('Undelete');
     await browser.waitFor(/Restored 1 object\./);
@@ -183,7 +185,9 @@ describe('the console in an incident', {
     await takePictures(browser, 'deleted');
     await browser.click('Undelete Namespace old');
     await browser.click('Undelete');
-    await browser.waitFor(/Could not restore 1 object; restored \d+ objects\.[\s\S]*ConfigMap banned/);
+    await browser.waitFor(
+      /Could not restore 1 object; restored \d+ objects\.\s+By kind: .*ConfigMap \d[\s\S]*ConfigMap banned/,
+    );
     await takePictures(browser, 'undelete');
     await read(`${NAMESPACES}/old/configmaps/allowed`);
     await remove(`${POLICIES}/validatingadmissionpolicybindings/ban`);
@@ -191,11 +195,11 @@ describe('the console in an incident', {
 
   it("removes a Secret's values and its dialog on Back, with the Secret, and with the session", async () => {
     const path = `${SHOP}/secrets/pin`;
-    const hasValues = `/T0xE|TkVX/.test(document.body.innerHTML)`;
+    const hasValues = `/T0xE|TkVX|pin: NEW/.test(document.body.innerHTML)`;
     const reveal = async (): Promise<void> => {
       await go(path);
       await browser.click('Show values');
-      await browser.waitFor(/pin: TkVX/);
+      await browser.waitFor(/# +pin: NEW[\s\S]*pin: TkVX/);
       await chooseFirstVersion();
       await browser.click('Revert to this version…');
       await browser.waitFor(/pin: TkVX\n\+ +pin: T0xE/);
@@ -246,7 +250,7 @@ describe('the console in an incident', {
     await browser.waitFor(/Changes since/);
     assert.doesNotMatch(await textOf('main'), /Revert/);
     await go('changes/shop');
-    await browser.waitFor(/hours deleted/);
+    await browser.waitFor(/type yours[\s\S]*hours deleted/);
     assert.doesNotMatch(await textOf('main'), /Revert|Undelete|Secret/);
 
     const next = await link();
@@ -260,6 +264,8 @@ describe('the console in an incident', {
   it('takes any address, and keeps a failure in view', async () => {
     await go('objects/100%');
     await browser.waitFor(/The namespace 100% does not exist/);
+    await go(`${SHOP}/configmaps/never`);
+    await browser.waitFor(/never does not exist\.\s+Its changes\s*$/);
     await go(`${SHOP}/configmaps/100%`);
     await browser.waitFor(/this is not the path of an object/);
     await browser.evaluate(`document.body.style.height = '5000px'; scrollTo(0, 3000)`);
@@ -314,6 +320,9 @@ describe('the console in an incident', {
     await browser.tabTo('Filter');
     await browser.type('item-9999');
     await browser.waitFor(/ConfigMap item-9999[\s\S]*ConfigMap z-owned/);
+    await browser.evaluate(`document.getElementById('filter').select()`);
+    await browser.type('pods BackOff');
+    await browser.waitFor(/1 current problem\s+Pod without-image/);
     await go('changes/large');
     await browser.waitFor(/z-owned created/);
     await browser.click('Show older changes');

@@ -9,6 +9,7 @@ import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
 import { objectTree } from '../../console/cluster/tree.ts';
 import type {
   Changes,
+  DeletedObjects,
   DiffLine,
   History,
   ObjectTree,
@@ -196,6 +197,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       events: [200, { items: [] }],
       pods: [200, { metadata: { continue: 'x', remainingItemCount: 41 }, rows: [rowOf('a'.repeat(4_000_000))] }],
       ships: [500, { message: 'conversion webhook for acme.io/v1, Kind=Ship failed' }],
+      services: [200, { columnDefinitions: null, rows: null }],
       secrets: [403, { message: 'forbidden' }],
       deleted: [404, { message: 'the server could not find the requested resource' }],
     };
@@ -205,7 +207,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const api = new KubeClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }, {});
-    const kinds = ['pods', 'ships', 'secrets', 'deleted'].map((resource) => ({
+    const kinds = ['pods', 'ships', 'services', 'secrets', 'deleted'].map((resource) => ({
       kind: resource,
       resource,
       plural: resource,
@@ -216,7 +218,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       shortNames: [],
     }));
     try {
-      const { roots, ...rest } = await objectTree(api, kinds, 'default');
+      const { roots, resources: _, ...rest } = await objectTree(api, kinds, 'default');
       assert.equal(roots.length, 3);
       assert.deepEqual(rest, {
         isMissing: false,
@@ -347,6 +349,15 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.deepEqual(await kinds(), new Set(['Deployment']));
     assert.deepEqual(await kinds({ generated: 'true' }), new Set(['Deployment', 'ReplicaSet', 'Pod']));
     assert.ok((await read({ generated: 'true' })).changes.every(({ version }) => !version.statusOnly));
+    const actions = async (query = {}) =>
+      (await read({ filter: 'deploy/web', ...query })).changes.map(({ event, action }) => `${event} ${action}`);
+    // The controller has set the annotation with the revision.
+    assert.deepEqual(await actions(), ['created undefined']);
+    assert.deepEqual(await actions({ generated: 'true' }), ['changed undefined', 'created undefined']);
+    assert.deepEqual(await kinds({ filter: 'deploy controller-man', generated: 'true' }), new Set(['Deployment']));
+    assert.deepEqual(await kinds({ filter: 'pods app=web', generated: 'true' }), new Set(['Pod']));
+    assert.deepEqual((await read({ filter: 'no-such-word' })).notes, []);
+    assert.deepEqual((await read({ namespace: 'never' })).notes, ['the namespace never does not exist']);
 
     const counter = (data: object): object => ({
       ...settings(data),
@@ -374,6 +385,17 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     const { body: plan } = await page.post<Reversion>('/api/revert/plan', { ...named, revision: mode?.point.revision });
     assert.equal((await page.post('/api/revert', { offer: plan.offer })).status, 200);
     assert.match((await page.get<ObjectView>('/api/object', { path: mode?.path ?? '' })).body.yaml, /"102"\n +mode: a/);
+    const overwritten = { ...named, revision: second.changes[0]?.point.revision };
+    assert.match((await page.post('/api/revert/plan', overwritten)).text, /revert the later changes first/);
+
+    await api.send({ method: 'DELETE', path });
+    assert.equal((await page.post('/api/undelete', named)).status, 200);
+    const [back] = (await read({ filter: 'cm/counter' })).changes;
+    const { end, versions } = (await page.get<History>('/api/history', { path })).body;
+    assert.deepEqual(
+      [back?.event, back?.version.writers, end, versions[0]?.writers],
+      ['undeleted', [], 'undeleted', []],
+    );
   });
 
   it('masks the values of a Secret in its changes and in the plan of a revert', async () => {
@@ -417,6 +439,11 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       new Set(seen.changes.map(({ kind, action }) => `${kind} ${action}`)),
       new Set(['ConfigMap undefined']),
     );
+    const partial = await jane.get<DeletedObjects>('/api/deleted', {
+      namespace: 'default',
+      since: new Date().toISOString(),
+    });
+    assert.deepEqual(partial.body.notes, ['resources that you may not read are left out']);
     const version = history.versions[1]?.resourceVersion;
     const { body: plan } = await jane.post<Reversion>('/api/revert/plan', { path: SETTINGS, version });
     const restored = await jane.post<{ message: string }>('/api/revert', { offer: plan.offer });

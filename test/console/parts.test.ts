@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { matchesWord, wordsOf } from '../../base/object-filter.ts';
 import { restored } from '../../console/cluster/revert.ts';
+import { statusSummary } from '../../console/cluster/status.ts';
 import { type Found, treesOf } from '../../console/cluster/tree.ts';
 import { versionOf } from '../../console/cluster/version.ts';
 import type { TreeNode } from '../../console/page/contract.ts';
@@ -88,6 +90,7 @@ it('marks objects that are not ready or have failed, but not completed ones', ()
   const node = (columns: Readonly<Record<string, string>>, ...owned: TreeNode[]): TreeNode => ({
     uid: '',
     kind: '',
+    resource: '',
     name: '',
     namespace: '',
     path: '',
@@ -115,6 +118,37 @@ it('marks objects that are not ready or have failed, but not completed ones', ()
   }
 });
 
+it("a filter takes kubectl's words", () => {
+  const resource = { kind: 'Deployment', group: 'apps', plural: 'deployments', shortNames: ['deploy'] };
+  const web = { resource, name: 'web-1', labels: { 'acme.io/app': 'Web', tier: 'front' }, details: ['Running'] };
+  const matches = (filter: string): boolean => wordsOf(filter).every((word) => matchesWord(word, web));
+  const found = [
+    '',
+    'eb',
+    'deployments',
+    'deploy/web',
+    'Deployment web',
+    'deployments.apps/',
+    'acme.io/app=Web,tier=front',
+    'run',
+  ];
+  assert.deepEqual([...found, 'pods', 'svc/web', 'deploy/api', 'tier=f', 'ing', 'web api'].filter(matches), found);
+});
+
+it('the status of a crashing Pod has the reason, the exit code and the restarts', () => {
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  const lastState = { terminated: { exitCode: 137, reason: 'OOMKilled' } };
+  const status = {
+    containerStatuses: [{ name: 'app', state, lastState, restartCount: 7 }],
+    conditions: ['Ready', 'DisruptionTarget'].map((type) => ({ type, status: 'False' })),
+  };
+  assert.deepEqual(statusSummary(object({ status }, '1')).conditions.map(Object.values), [
+    ['Container app', 'CrashLoopBackOff', 'restarts: 7; last exit code 137, OOMKilled', true],
+    ['Ready', 'False', '', true],
+    ['DisruptionTarget', 'False', '', false],
+  ]);
+});
+
 it('a member that has just started and knows no leader yet hides none', () => {
   const member = (ID: bigint) => ({ ID, name: `m${ID}`, peerURLs: [], clientURLs: [], isLearner: false });
   const status = (memberId: bigint, leader: bigint): StatusResponse => ({
@@ -130,7 +164,18 @@ it('a member that has just started and knows no leader yet hides none', () => {
 
 it('objects are listed under their owners, and none is lost in an ownership cycle', () => {
   const found = (uid: string, kind: string, ...owners: string[]): Found => ({
-    node: { uid, kind, name: uid, namespace: '', path: '', created: '', deleting: false, columns: [], events: [] },
+    node: {
+      uid,
+      kind,
+      resource: '',
+      name: uid,
+      namespace: '',
+      path: '',
+      created: '',
+      deleting: false,
+      columns: [],
+      events: [],
+    },
     owners,
   });
   const text = ({ uid, owned }: TreeNode): string =>

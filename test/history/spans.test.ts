@@ -78,6 +78,16 @@ describe('the past as a sequence of spans', () => {
     assert.equal(past.endText(), 'the history is complete');
   });
 
+  it('takes the times from before the start of the API server from the archive', async () => {
+    const past = pastOf([[40, 57]]);
+    const live = { ...past.live, timeOf: () => undefined };
+    const report = (revision: number) => past.reportAfter({ span: live, revision }, { timeMs: 53_000 });
+    assert.deepEqual(
+      [await report(59), await report(55), await report(52)],
+      [{ revision: 59, source: 'live' }, { revision: 55, source: 'live', time: '1970-01-01T00:00:55.000Z' }, undefined],
+    );
+  });
+
   it('takes the last known state before a gap', async () => {
     const past = pastOf([
       [17, 17],

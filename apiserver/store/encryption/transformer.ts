@@ -47,7 +47,8 @@ export interface Prefixed {
 }
 
 /** The prefix of encrypted values of every provider. */
-const ENCRYPTED = Buffer.from('k8s:enc:');
+/** The prefix of every encrypted value. */
+export const ENCRYPTED = Buffer.from('k8s:enc:');
 
 /** Reports whether any provider has encrypted a value. */
 export const isEncrypted = (stored: Buffer): boolean => hasPrefix(stored, ENCRYPTED);
