@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path';
 import { output, type Running, run, start } from '../../test/kit/process.ts';
 import { until } from '../../test/kit/wait.ts';
 import { type Cost, measureCost } from './cost.ts';
-import { must } from './objects.ts';
+import { collectionOf, must } from './objects.ts';
 import { PATIENCE, type Site } from './site.ts';
 
 const OBJECTS = '/apis/velero.io/v1/namespaces/velero';
 const UNLIMITED = ['--client-qps=100000', '--client-burst=100000'];
-const ENDED = /Completed|Failed/;
+const ENDED = /^(?:Completed|Failed|PartiallyFailed)/;
 
 export interface Velero {
   readonly server: Running;
@@ -47,6 +47,11 @@ export async function startVelero(site: Site, program: string, processes: Runnin
     });
   await output(run(program, ['install', '--crds-only', ...common], PATIENCE));
   await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'velero' } });
+  // A restore reads the image from Velero's Deployment. No controller runs it.
+  const labels = { component: 'velero' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'velero', image: 'velero/velero:none' }] } };
+  const deployment = { metadata: { name: 'velero' }, spec: { selector: { matchLabels: labels }, template } };
+  await api.call('POST', collectionOf('velero', 'deployments'), deployment);
   // A folder of etcd that is used again has those of an earlier run.
   for (const plural of ['backupstoragelocations', 'backups']) await must(api, 'DELETE', `${OBJECTS}/${plural}`);
   const { AWS_ENDPOINT_URL_S3: s3Url, AWS_REGION: region, AWS_CA_BUNDLE: caFile = '' } = process.env;
