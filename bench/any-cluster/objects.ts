@@ -76,8 +76,10 @@ export async function countObjects(api: KubeApi, namespace: string): Promise<num
 export async function deleteNamespace(api: KubeApi, namespace: string): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}`;
   const terminating = await must<object>(api, 'DELETE', path);
-  while ((await countObjects(api, namespace)) > 0)
-    for (const plural of PLURALS) await must(api, 'DELETE', `${collectionOf(namespace, plural)}?limit=100`);
+  for (const collection of PLURALS.map((plural) => collectionOf(namespace, plural))) {
+    const { items } = await must<{ items: readonly { metadata: { name: string } }[] }>(api, 'GET', collection);
+    await forEachBounded(items, CLIENTS, ({ metadata }) => must(api, 'DELETE', `${collection}/${metadata.name}`));
+  }
   await must(api, 'PUT', `${path}/finalize`, { ...terminating, spec: {} });
 }
 
