@@ -105,6 +105,7 @@ const MAY_IMPORT = {
   bench: [
     'config', // for the settings of setup
     'pki', // for the kubelets' certificates
+    ...['backup', 'history', 'member'], // to read a recording, and to write a long one
     'server', // for their balancers, of which one process runs a thousand
     ...[
       'base',

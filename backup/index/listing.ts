@@ -22,7 +22,9 @@ export async function listIndexed(archive: Archive, timeline: Timeline): Promise
     isWhole = page.length < limit;
     found.push(...page);
   }
-  const [bases, gaps, indexes] = [found.flatMap(parseBase), found.flatMap(parseGap), found.flatMap(parseIndex)];
+  const bases = found.flatMap(parseBase);
+  const gaps = found.flatMap(parseGap);
+  const indexes = found.flatMap(parseIndex);
   const ofLog = indexes.filter(({ first }) => first > 0);
   const [hole] = holesOf({ bases, segments: ofLog, gaps });
   const from = hole === undefined ? Math.max(bases.at(-1)?.index ?? 0, ofLog.at(-1)?.index ?? 0) : hole.first - 1;

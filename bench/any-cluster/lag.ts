@@ -1,9 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Archive } from '../../backup/archive.ts';
-import type { KubeApi } from '../../test/conformance/kube-apiserver/kit.ts';
 import { until } from '../../test/kit/wait.ts';
 import { collectionOf, must } from './objects.ts';
-import { PATIENCE } from './site.ts';
+import { type Api, PATIENCE } from './site.ts';
 
 export interface Writes {
   readonly namespace: string;
@@ -18,7 +17,7 @@ const TARGETS = 100;
  * Writes at a steady rate. Returns the achieved rate, and the sorted times in seconds from each response until a listing
  * of the bucket showed the segment with that write.
  */
-export async function measureLag(api: KubeApi, archive: Archive, { namespace, rate, seconds }: Writes) {
+export async function measureLag(api: Api, archive: Archive, { namespace, rate, seconds }: Writes) {
   const [timeline] = (await archive.timelines()).slice(-1);
   if (timeline === undefined) throw new Error('the archive has no timeline');
   const count = Math.round(rate * seconds);

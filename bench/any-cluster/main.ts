@@ -31,7 +31,11 @@ PATH is Velero's program. The folder plugins beside it must have its plugin for 
 const PARTS = ['lag', 'return', 'history'];
 const FLAGS = {
   ...positives({ objects: 100_000, 'namespace-objects': 5000, rate: 200, seconds: 60, writes: 1_000_000 }),
-  ...{ crds: notNegative(0), restarts: notNegative(100), velero: anyText, 'etcd-dir': anyText, profile: anyText },
+  crds: notNegative(0),
+  restarts: notNegative(100),
+  velero: anyText,
+  'etcd-dir': anyText,
+  profile: anyText,
 };
 type Options = { readonly [Name in keyof typeof FLAGS]: ReturnType<(typeof FLAGS)[Name]> };
 

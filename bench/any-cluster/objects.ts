@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { forEachBounded } from '../../apiserver/controller-api/calls.ts';
-import type { KubeApi } from '../../test/conformance/kube-apiserver/kit.ts';
 import { pod } from '../kube/pods.ts';
+import type { Api } from './site.ts';
 
 const APPLICATION_OBJECTS = 10;
 /** Every object has this label. Its value keeps its length, so that it can be replaced in stored JSON. */
@@ -19,14 +19,14 @@ export function collectionOf(namespace: string, plural: string): string {
 }
 
 /** Returns the response of a request that must succeed. */
-export async function must<T>(api: KubeApi, method: string, path: string, body?: object): Promise<T> {
+export async function must<T>(api: Api, method: string, path: string, body?: object): Promise<T> {
   const response = await api.call(method, path, body);
-  if (response.status >= 300) throw new Error(`${method} ${path}: ${response.status} ${response.body.message}`);
-  return response.body as T;
+  if (response.status >= 300) throw new Error(`${method} ${path}: ${response.status} ${response.text}`);
+  return JSON.parse(response.text) as T;
 }
 
 /** Creates a namespace with about so many objects, unless it has them. */
-export async function fillNamespace(api: KubeApi, namespace: string, objects: number): Promise<void> {
+export async function fillNamespace(api: Api, namespace: string, objects: number): Promise<void> {
   const applications = Array.from({ length: Math.ceil(objects / APPLICATION_OBJECTS) }, (_, i) => i);
   const exists = (await api.call('GET', `/api/v1/namespaces/${namespace}`)).status === 200;
   if (exists && (await countObjects(api, namespace)) === applications.length * APPLICATION_OBJECTS) return;
@@ -36,7 +36,7 @@ export async function fillNamespace(api: KubeApi, namespace: string, objects: nu
 }
 
 /** The Pods have no owner, because no controller runs that would replace them. */
-async function createApplication(api: KubeApi, namespace: string, number: number): Promise<void> {
+async function createApplication(api: Api, namespace: string, number: number): Promise<void> {
   const name = `app-${number}`;
   const labels = { app: name, [ROUND]: roundText(0) };
   const create = (plural: string, suffix: string, fields: object, metadata = {}) =>
@@ -64,7 +64,7 @@ async function createApplication(api: KubeApi, namespace: string, number: number
 }
 
 /** Counts the objects of the applications in a namespace. */
-export async function countObjects(api: KubeApi, namespace: string): Promise<number> {
+export async function countObjects(api: Api, namespace: string): Promise<number> {
   type List = { readonly items: readonly object[]; readonly metadata: { readonly remainingItemCount?: number } };
   const lists = await Promise.all(
     PLURALS.map((plural) => must<List>(api, 'GET', `${collectionOf(namespace, plural)}?limit=1`)),
@@ -73,7 +73,7 @@ export async function countObjects(api: KubeApi, namespace: string): Promise<num
 }
 
 /** Deletes a namespace as its controller would. */
-export async function deleteNamespace(api: KubeApi, namespace: string): Promise<void> {
+export async function deleteNamespace(api: Api, namespace: string): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}`;
   const terminating = await must<object>(api, 'DELETE', path);
   for (const collection of PLURALS.map((plural) => collectionOf(namespace, plural))) {
@@ -84,7 +84,7 @@ export async function deleteNamespace(api: KubeApi, namespace: string): Promise<
 }
 
 /** Creates CRDs without objects, and keeps those that exist. */
-export function createCrds(api: KubeApi, count: number): Promise<void> {
+export function createCrds(api: Api, count: number): Promise<void> {
   return forEachBounded(
     Array.from({ length: count }, (_, i) => i),
     CLIENTS,

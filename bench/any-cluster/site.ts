@@ -6,21 +6,26 @@ import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { parseFlags } from '../../config/values.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { KubeApi } from '../../test/conformance/kube-apiserver/kit.ts';
-import { startMinio } from '../../test/conformance/minio.ts';
+import { Connections } from '../../kube-client/connections.ts';
 import { KEELSON } from '../../test/kit/cluster.ts';
 import { startRealEtcd } from '../../test/kit/etcd.ts';
 import { ADMIN_TOKEN, startKubeMaster, writeKubeconfig, writeTokens } from '../../test/kit/kubernetes.ts';
+import { startMinio } from '../../test/kit/minio.ts';
 import { type Running, start } from '../../test/kit/process.ts';
 import { QUOTA, writeKey } from '../backup/setup.ts';
 
 /** The limit of every step. */
 export const PATIENCE = { timeoutMs: 3_600_000, everyMs: 100 } as const;
 
+/** The administrator's requests. None is retried. */
+export interface Api {
+  call(method: string, path: string, body?: object): Promise<{ readonly status: number; readonly text: string }>;
+}
+
 /** A kube-apiserver with etcd, and MinIO with the bucket `backups`. */
 export interface Site {
   readonly folder: string;
-  readonly api: KubeApi;
+  readonly api: Api;
   readonly kubeconfig: string;
   readonly archive: ArchiveSettings;
   /** The processes of the three servers. */
@@ -55,12 +60,14 @@ export async function startSite({ folder, etcdFolder, profileFolder, processes }
   const named = { 'backup-url': 's3://backups/keelson', 'backup-key-file': join(folder, 'key') };
   const flags = Object.entries(named).map(([name, value]) => `--${name}=${value}`);
   const profile = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`];
-  const api = new KubeApi(port);
+  const server = `https://127.0.0.1:${port}`;
+  const connections = new Connections({ token: ADMIN_TOKEN, isInsecure: true });
+  const { timeoutMs } = PATIENCE;
   return {
     folder,
-    api,
+    api: { call: (method, path, body) => connections.send({ url: server + path, method, body, timeoutMs }) },
     kubeconfig: writeKubeconfig(join(folder, 'kubeconfig'), {
-      server: `https://127.0.0.1:${port}`,
+      server,
       token: ADMIN_TOKEN,
     }),
     archive: requiredArchive(parseFlags(ARCHIVE_SETTINGS, new Map(Object.entries(named)))),
@@ -71,7 +78,7 @@ export async function startSite({ folder, etcdFolder, profileFolder, processes }
       return running;
     },
     async stopCluster() {
-      api.close();
+      connections.close();
       for (const each of cluster) await each.stop('SIGKILL');
     },
   };

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createInstallation } from '../kit/installation.ts';
 import { joinArgs, type Machine } from '../kit/masters.ts';
+import { S3_SECRET, startMinio } from '../kit/minio.ts';
 import { output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
 import { type Status, untilArchived, untilStatus } from './master-status.ts';
 import { Load } from './masters-kit.ts';
-import { S3_SECRET, startMinio } from './minio.ts';
 
 /** Its provisioner would destroy it. */
 const RELEASED_VOLUME = {

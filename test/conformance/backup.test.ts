@@ -13,9 +13,9 @@ import { nodeRandom } from '../../io/node/random.ts';
 import { archiveOn } from '../backup/kit.ts';
 import { checkStore } from '../backup/store-suite.ts';
 import { clientAt, temporaryFolder } from '../kit/cluster.ts';
+import { type Minio, S3_SECRET, startMinio } from '../kit/minio.ts';
 import { type Running, start } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
-import { type Minio, S3_SECRET, startMinio } from './minio.ts';
 
 /** The S3 store on real servers. backup-masters.test.ts runs a whole control plane on one. */
 

@@ -20,9 +20,9 @@ import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type Store, startRealEtcd } from '../kit/etcd.ts';
 import { ADMIN_TOKEN, startKubeMaster, writeKubeconfig, writeTokens } from '../kit/kubernetes.ts';
 import { Machine } from '../kit/masters.ts';
+import { startMinio } from '../kit/minio.ts';
 import { type Running, run, start } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
-import { startMinio } from './minio.ts';
 
 const NAMESPACES = '/api/v1/namespaces';
 const SHOP = `${NAMESPACES}/shop`;

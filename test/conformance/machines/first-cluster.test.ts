@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { S3_SECRET } from '../../kit/minio.ts';
 import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { readManual, stepsOf } from '../doc-steps.ts';
-import { S3_SECRET } from '../minio.ts';
 import { testAvailability } from './availability.ts';
 import { testBreakages } from './breakages.ts';
 import { bootFirstCluster, FIRST } from './first-cluster.ts';

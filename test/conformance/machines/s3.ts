@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { startMinio } from '../../kit/minio.ts';
 import { output } from '../../kit/process.ts';
 import { eventually } from '../../kit/wait.ts';
-import { startMinio } from '../minio.ts';
 import { OUTSIDE } from './files.ts';
 import type { Rack } from './machine.ts';
 

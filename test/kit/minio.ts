@@ -1,7 +1,7 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Authority } from '../kit/authority.ts';
-import { type Running, start } from '../kit/process.ts';
+import { Authority } from './authority.ts';
+import { type Running, start } from './process.ts';
 
 export const S3_SECRET = 'a-secret-that-no-log-may-show';
 
