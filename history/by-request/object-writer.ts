@@ -2,7 +2,7 @@ import type { Job } from '../../apiserver/api/batch/job.ts';
 import type { PersistentVolume } from '../../apiserver/api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import type { Service } from '../../apiserver/api/core/service.ts';
-import { isAlreadyThere, isConflict } from '../../apiserver/controller-api/calls.ts';
+import { isAlreadyThere, isConflict, isNotFound, unless } from '../../apiserver/controller-api/calls.ts';
 import { ApiError } from '../../apiserver/errors.ts';
 import { copyObject, metaOf } from '../../apiserver/registry/object-meta.ts';
 import { isArray, isObject, type Json, type JsonObject, type KubeObject } from '../../apiserver/scheme/json.ts';
@@ -82,13 +82,34 @@ export class ObjectWriter {
     item.todo = 'nothing';
   }
 
-  /** Replaces the archived UIDs among the owners of an object that was never deleted. */
-  async reown(item: Item): Promise<void> {
+  /**
+   * Removes some deleted owners from an object that the garbage collector has not reached yet. Reports whether it had
+   * any, or returns `gone` if the collector was first.
+   */
+  async detach(item: Item, owners: ReadonlySet<string>): Promise<boolean | 'gone'> {
+    return repeating(async () => {
+      const current = await this.#requests.current(item);
+      if (current === undefined) return 'gone';
+      const { uid = '', resourceVersion = '' } = current.metadata ?? {};
+      const ownerReferences = ownersOf(current).filter((owner) => !owners.has(owner.uid));
+      if (ownerReferences.length === ownersOf(current).length) return false;
+      const patching = this.#requests.patch(item, { metadata: { uid, resourceVersion, ownerReferences } });
+      return (await unless(patching, isNotFound)) === undefined ? 'gone' : true;
+    });
+  }
+
+  /** Gives a detached object its restored owners. */
+  async attach(item: Item): Promise<void> {
+    const restored = item.owners.flatMap((owner) => {
+      const uid = this.uids.get(owner.uid);
+      return uid === undefined ? [] : [{ ...owner, uid }];
+    });
     await this.#update(item, async (current) => {
-      const { uid = '', resourceVersion = '', ownerReferences: old = [] } = current.metadata ?? {};
-      if (!old.some((owner) => this.uids.has(owner.uid))) return current;
-      const ownerReferences = old.map((owner) => ({ ...owner, uid: this.uids.get(owner.uid) ?? owner.uid }));
-      return this.#requests.patch(item, { metadata: { uid, resourceVersion, ownerReferences } });
+      const { uid = '', resourceVersion = '' } = current.metadata ?? {};
+      const ownerReferences = mergedOwners(restored, current);
+      return ownerReferences
+        ? this.#requests.patch(item, { metadata: { uid, resourceVersion, ownerReferences } })
+        : current;
     });
     this.#stored.delete(item);
   }
@@ -161,7 +182,7 @@ export class ObjectWriter {
 }
 
 /** Repeats a read and its conditional write while others get in between. */
-async function repeating(work: () => Promise<void>): Promise<void> {
+async function repeating<T>(work: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await work();

@@ -6,7 +6,7 @@ import { sleep } from '../../io/timers.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind } from '../objects.ts';
 import { isRecord, releaseOf } from '../undelete/helm.ts';
-import { type Item, isContainer, isRoot, settle, titleOf } from '../undelete/item.ts';
+import { hasController, type Item, isContainer, isRoot, settle, titleOf } from '../undelete/item.ts';
 import { isEarly, wavesOf } from '../undelete/waves.ts';
 import type { UndeleteWriter, WrittenPlan } from '../undelete/writer.ts';
 import { REQUEST_LIMITS } from './limits.ts';
@@ -126,6 +126,7 @@ class Run {
 
   async run(): Promise<void> {
     const items = this.#items;
+    const detached = await this.#detachSurvivors();
     const steps = wavesOf(items.filter(({ todo }) => todo === 'create')).flatMap((wave) => {
       // A volume precedes its claim, and the other members of a group follow its first.
       const leaders = new Set(wave.map(([leader]) => leader));
@@ -147,15 +148,35 @@ class Run {
     for (const item of items)
       if (item.todo === 'finish' && this.#lacksOwner(item))
         note(item, 'it lacks its owner until a repetition restores that');
-    const survivors = items.filter(
-      ({ outcome, owners }) => outcome === 'exists' && owners.some(({ uid }) => this.#writer.uids.has(uid)),
-    );
-    await this.#each(survivors, (item) => this.#writer.reown(item));
+    await this.#each(detached, (item) => this.#writer.attach(item));
     // While its content is incomplete, a Namespace or CRD stays unfinished, so that a repetition continues.
     const incomplete = new Set(items.filter(({ outcome }) => outcome === 'failed').map(({ rootKey }) => rootKey));
     await this.#repeat(() =>
       this.#finish([...this.#held].filter((root) => !(incomplete.has(root.key) && isContainer(root)))),
     );
+  }
+
+  /**
+   * Takes the dependents that still exist away from the garbage collector, and returns them. Those that it has deleted
+   * since the plan are restored too. Pods are left to it, because their controllers replace them.
+   */
+  async #detachSurvivors(): Promise<readonly Item[]> {
+    const returning = new Set(this.#items.flatMap(({ todo, uid }) => (todo === 'create' ? [uid] : [])));
+    const survivors = this.#items.filter(
+      (item) =>
+        item.outcome === 'exists' &&
+        !(isKind(item, 'Pod') && hasController(item.object)) &&
+        item.owners.some(({ uid }) => returning.has(uid)),
+    );
+    const detached: Item[] = [];
+    const gone: Item[] = [];
+    await this.#each(survivors, async (item) => {
+      const result = await this.#writer.detach(item, returning);
+      if (result !== false) (result === 'gone' ? gone : detached).push(item);
+    });
+    for (const item of gone) Object.assign(item, { todo: 'create', outcome: 'restored' });
+    await review(gone, this.#parts);
+    return detached;
   }
 
   /** Runs rounds until none has a passing failure. After `stallMs` without progress, such failures are final. */

@@ -245,6 +245,21 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
     await assertReturns(site, 'seed-0', state);
   });
 
+  it('restores a dependent that is collected while the plan is shown', async () => {
+    const path = '/api/v1/namespaces/shop/secrets/receipt';
+    const order = '/apis/acme.io/v1/namespaces/shop/orders/first';
+    await change(site, order, ({ metadata }) => Object.assign(metadata, { finalizers: ['acme.io/hold'] }));
+    await site.api.call('DELETE', order);
+    // The Secret outlives its owner, and the archive has that after the start of the deletion.
+    await mark('shop');
+    await change(site, path, ({ metadata }) => delete metadata.ownerReferences);
+    await change(site, order, ({ metadata }) => delete metadata.finalizers);
+    const dialog = { ...SILENT, confirm: () => site.api.call('DELETE', path).then(() => true) };
+    const { text } = await undelete(['order/first'], { ...site.options, namespace: 'shop', yes: false }, dialog);
+    const { uid } = (await get(site, order)).metadata;
+    assert.equal((await get(site, path)).metadata.ownerReferences?.[0].uid, uid, text);
+  });
+
   it('waits for a webhook that is down', async () => {
     const path = '/api/v1/namespaces/shop/configmaps/settings';
     await site.api.call('DELETE', path);
