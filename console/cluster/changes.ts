@@ -1,3 +1,4 @@
+import { collectionPath } from '../../history/by-request/requests.ts';
 import type { ChangesReport } from '../../history/changes.ts';
 import { COMPLETE } from '../../history/past.ts';
 import type { DeletedReport } from '../../history/reports.ts';
@@ -64,10 +65,8 @@ function changeOf(change: ChangesReport['changes'][number]): PastChange {
   };
 }
 
-function pathOf({ group, resource, namespace, name }: PastName, apiVersion = ''): string {
-  const home = namespace === '' ? '' : `/namespaces/${namespace}`;
-  return `/${group === '' ? 'api' : 'apis'}/${apiVersion}${home}/${resource}/${encodeURIComponent(name)}`;
-}
+const pathOf = ({ resource, namespace, name }: PastName, apiVersion = ''): string =>
+  `${collectionPath(apiVersion, resource, namespace)}/${encodeURIComponent(name)}`;
 
 function shortened(lines: readonly DiffLine[]): readonly DiffLine[] {
   let length = 0;
