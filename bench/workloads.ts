@@ -75,7 +75,7 @@ const txnMessages = (): ((n: number) => Uint8Array) => {
 };
 
 /** As in etcd's benchmark, each keep-alive is a stream with one message. */
-const keepAlive: Workload = {
+export const KEEP_ALIVE: Workload = {
   name: 'lease-keep-alive',
   sizes: [MANY],
   run: async (urls, size, seconds) => {
@@ -156,7 +156,7 @@ const WARM: readonly Workload[] = [
   unary('range', '/etcdserverpb.KV/Range', { sizes: [ONE, MANY, CROWD], messages: rangeMessages(false) }),
   unary('range-serializable', '/etcdserverpb.KV/Range', { sizes: [MANY, CROWD], messages: rangeMessages(true) }),
   unary('txn-put', '/etcdserverpb.KV/Txn', { sizes: [MANY], messages: txnMessages }),
-  keepAlive,
+  KEEP_ALIVE,
   watchFanOut,
   tool('put', ['put', ...TOOL_PUT], { sizes: [ONE, MANY, CROWD] }),
   tool('range', ['range', '00000000'], { sizes: [MANY], factor: 2 }),

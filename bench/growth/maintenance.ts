@@ -61,7 +61,7 @@ export async function maintenanceRows(stage: Stage): Promise<readonly GrowthRow[
  * Compacts up to the latest revision. Resolves when the superseded data is gone, or when the server stops waiting for
  * that and continues in the background.
  */
-async function compact(connection: GrpcConnection): Promise<void> {
+export async function compact(connection: GrpcConnection): Promise<void> {
   let revision = 0;
   const anything = encodeRangeRequest({ ...EMPTY_RANGE_REQUEST, key: '0' });
   await call(connection, '/etcdserverpb.KV/Range', anything, (response) => {
@@ -83,7 +83,8 @@ async function readSnapshot(url: string): Promise<void> {
   if (code !== 0) throw new Error(`the snapshot was not read: ${stderr}`);
 }
 
-async function onConnection(url: string, use: (connection: GrpcConnection) => Promise<void>): Promise<void> {
+/** Calls `use` with a new connection, and closes it afterwards. */
+export async function onConnection(url: string, use: (connection: GrpcConnection) => Promise<void>): Promise<void> {
   const [connection] = await openAll([url], 1);
   if (connection === undefined) return;
   try {

@@ -1,3 +1,4 @@
+import { measureBulk } from '../bulk/measure.ts';
 import type { SideName } from '../kube/servers.ts';
 import { measureOrdinary } from '../ordinary/loads.ts';
 import { measureSustained } from '../ordinary/sustained.ts';
@@ -66,6 +67,13 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     sides: ['Keelson', 'etcd'],
     parts: { rates: measureRates, memory: measureMemory },
     limitSeconds: 330,
+  },
+  bulk: {
+    title: "The store's bulk work",
+    text: 'One member on each side. Values have 500 random bytes, and each time ends with the last byte of the response.',
+    sides: ['Keelson', 'etcd'],
+    parts: { stores: measureBulk },
+    limitSeconds: 360,
   },
   'test-cluster': {
     title: 'A new cluster for a test',

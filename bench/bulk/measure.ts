@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { setTimeout as pause } from 'node:timers/promises';
+import { countText, type Run, recorderOf, type Unit } from '../headline/results.ts';
+import { orderIn } from '../rounds.ts';
+import { type Side, sidesAgainst, withSides } from '../servers.ts';
+import { KEEP_ALIVE } from '../workloads.ts';
+import { OPERATIONS, putAll, putLargeValues } from './operations.ts';
+
+const STORES = { sides: sidesAgainst('etcd'), members: 1 };
+const LARGE_PUTS = 1000;
+const RENEWERS = { connections: 10, clients: 100 };
+/** The pause before each timed operation, in which both sides can finish the background work of the previous one. */
+const SETTLE_MS = 300;
+
+/** Measures work on all keys of a store at two sizes, large puts, and renewals of leases. */
+export async function measureBulk(run: Run): Promise<void> {
+  await withSides(STORES, async (sides) => {
+    const rounds = { run, sides, count: run.scaled(3) };
+    await measureOperations(rounds, run.scaled(100_000));
+    await measureRates(rounds);
+  });
+  await withSides(STORES, (sides) => measureOperations({ run, sides, count: 1 }, run.scaled(1_000_000)));
+}
+
+interface Rounds {
+  readonly run: Run;
+  readonly sides: readonly Side[];
+  readonly count: number;
+}
+
+async function measureOperations(rounds: Rounds, keys: number): Promise<void> {
+  for (const { urls } of rounds.sides) await putAll({ url: urls[0] ?? '', keys });
+  for (const { name, refills, run } of OPERATIONS) {
+    await recordRow(rounds, { name: `${countText(keys)} keys: ${name}`, unit: 'ms' }, async (url) => {
+      if (refills) await putAll({ url, keys });
+      await pause(SETTLE_MS);
+      const startMs = performance.now();
+      const check = await run({ url, keys });
+      const durationMs = performance.now() - startMs;
+      check?.();
+      return durationMs;
+    });
+  }
+}
+
+async function measureRates(rounds: Rounds): Promise<void> {
+  const { scaled } = rounds.run;
+  await recordRow(rounds, { name: 'puts of 100 KB, 16 clients', unit: '/s' }, async (url) => {
+    await pause(SETTLE_MS);
+    const startMs = performance.now();
+    await putLargeValues(url, scaled(LARGE_PUTS));
+    return (1000 * scaled(LARGE_PUTS)) / (performance.now() - startMs);
+  });
+  await recordRow(rounds, { name: `renewals of leases, ${RENEWERS.clients} clients`, unit: '/s' }, async (url) => {
+    await pause(SETTLE_MS);
+    const { errors, perSecond } = await KEEP_ALIVE.run([url], RENEWERS, scaled(2));
+    assert.equal(errors, 0);
+    return perSecond;
+  });
+}
+
+/** Records the figures that `measure` returns for each side in turn. */
+async function recordRow(
+  { run, sides, count }: Rounds,
+  { name, unit }: { readonly name: string; readonly unit: Unit },
+  measure: (url: string) => Promise<number>,
+): Promise<void> {
+  for (let round = 1; round <= count; round++)
+    for (const side of orderIn(round, sides)) recorderOf(run, side.name)(name, unit, [await measure(side.urls[0] ?? '')]);
+}
