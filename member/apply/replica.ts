@@ -58,7 +58,10 @@ export class Replica {
   #hasFailed = false;
   /** Counts the replacements. A run of an earlier one may still be waiting for its backend, and has no effect. */
   #generation = 0;
-  #compacting = false;
+  /** Resolves when the compaction steps in progress are done. */
+  #compacting: Promise<void> | undefined;
+  /** Whether a caller waits for them. */
+  #isCompactionAwaited = false;
   #compactedTo: Revision;
   #follower: ReplicaFollower | undefined;
 
@@ -133,12 +136,13 @@ export class Replica {
 
   /** Discards superseded revisions from the index in small steps until none remain. */
   compact(): void {
-    if (!this.#compacting && !this.#stopped) void this.#compactAll();
+    if (!this.#stopped) this.#compacting ??= this.#compactAll();
   }
 
-  /** Resolves when all compaction steps are done. */
+  /** Resolves when all compaction steps are done. They make no pauses meanwhile. */
   async compactedPhysically(): Promise<void> {
-    while (this.#compacting && !this.#stopped) await pause(this.#options.clock, MEMBER_LIMITS.compactionPauseMs);
+    this.#isCompactionAwaited = this.#compacting !== undefined;
+    await this.#compacting;
     await this.writer.reached(this.machine.applied);
   }
 
@@ -216,7 +220,6 @@ export class Replica {
   }
 
   async #compactAll(): Promise<void> {
-    this.#compacting = true;
     try {
       while (!this.#stopped) {
         const machine = this.machine;
@@ -230,11 +233,13 @@ export class Replica {
     } catch (error) {
       if (!this.#stopped) this.#options.onFailure(error);
     }
-    this.#compacting = false;
+    this.#compacting = undefined;
+    this.#isCompactionAwaited = false;
   }
 
   /** Runs all pending compaction steps. Returns false if there were none. */
   async #compactOnce(machine: Machine): Promise<boolean> {
+    const { clock } = this.#options;
     let isOwed = false;
     // A compaction's own row is written before any of the deletes that it allows.
     await this.writer.reached(machine.applied);
@@ -242,7 +247,7 @@ export class Replica {
       if (this.#stopped || this.machine !== machine) return isOwed;
       if (!machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys)) return isOwed;
       isOwed = true;
-      await pause(this.#options.clock, MEMBER_LIMITS.compactionPauseMs);
+      await (this.#isCompactionAwaited ? clock.turn() : pause(clock, MEMBER_LIMITS.compactionPauseMs));
     }
   }
 }
