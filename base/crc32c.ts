@@ -1,5 +1,7 @@
 /** CRC-32C (Castagnoli, reflected polynomial 0x82f63b78; RFC 3720 appendix B.4), computed eight bytes at a time. */
 
+import { folded } from './crc32c-fold.ts';
+
 const POLYNOMIAL = 0x82f63b78;
 /**
  * Eight consecutive tables of 256 entries. Table k has the effect of a byte that is followed by k more. One array is
@@ -8,6 +10,8 @@ const POLYNOMIAL = 0x82f63b78;
 const TABLES = buildTables();
 /** For fewer bytes, a DataView costs more than it saves. */
 const LEAST_WORDWISE_BYTES = 512;
+/** For fewer bytes, folding costs more than it saves. */
+const LEAST_FOLDED_BYTES = 16 * 1024;
 
 /**
  * Returns the checksum of `bytes` as an unsigned 32-bit integer. Calls chain: `crc32c(b, crc32c(a))` is the checksum of
@@ -20,7 +24,7 @@ export function crc32c(bytes: Uint8Array, previous = 0): number {
   let i = 0;
   if (bytes.length >= LEAST_WORDWISE_BYTES) {
     i = bytes.length & ~7;
-    crc = addWords(new DataView(bytes.buffer, bytes.byteOffset, i), crc);
+    crc = i < LEAST_FOLDED_BYTES ? addWords(bytes, crc) : addWords(folded(bytes.subarray(0, i), crc), 0);
   }
   for (const end = bytes.length - 7; i < end; i += 8) {
     crc ^= (bytes[i] as number) | ((bytes[i + 1] as number) << 8);
@@ -39,8 +43,9 @@ export function crc32c(bytes: Uint8Array, previous = 0): number {
   return ~crc >>> 0;
 }
 
-/** Reads whole words, which is a third faster. The length must be a multiple of eight. */
-function addWords(words: DataView, start: number): number {
+/** Reads whole words, which is a third faster. It leaves out the bytes after the last multiple of eight. */
+function addWords(bytes: Uint8Array, start: number): number {
+  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length & ~7);
   const tables = TABLES;
   let crc = start;
   for (let i = 0, end = words.byteLength; i < end; i += 8) {

@@ -21,9 +21,11 @@ for (const { name, bytes, crc } of rows) {
   });
 }
 
-test('crc32c of many bytes equals that of their short parts', () => {
-  const bytes = Uint8Array.from({ length: 2006 }, (_, i) => i * i + (i >> 8)).subarray(3);
-  let chained = 0;
-  for (let at = 0; at < bytes.length; at += 100) chained = crc32c(bytes.subarray(at, at + 100), chained);
-  assert.equal(crc32c(bytes), chained);
-});
+for (const sizeBytes of [2003, 16_384, 16_384 + 1672, 16_384 + 1680, 100_003]) {
+  test(`crc32c of ${sizeBytes} bytes equals that of their short parts`, () => {
+    const bytes = Uint8Array.from({ length: sizeBytes + 3 }, (_, i) => i * i + (i >> 8)).subarray(3);
+    let chained = 0xfedc_ba98;
+    for (let at = 0; at < bytes.length; at += 100) chained = crc32c(bytes.subarray(at, at + 100), chained);
+    assert.equal(crc32c(bytes, 0xfedc_ba98), chained);
+  });
+}
