@@ -87,7 +87,7 @@ export class EtcdSnapshots {
     };
     try {
       await replica.writer.reached(machine.applied);
-      view = await freeze(replica.writer.backend);
+      view = await freeze(replica.writer.backend, { isAwaited: true });
       assertWanted();
       return { view, assertWanted, end };
     } catch (error) {

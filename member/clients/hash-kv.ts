@@ -52,7 +52,8 @@ async function hashed(replica: Replica, hash: HashKv): Promise<number | undefine
  * the hash's machine applied. Errors: DiskError.
  */
 export async function hashRows(backend: Backend, hash: HashKv): Promise<number | undefined> {
-  const view = await freeze(backend);
+  // Later writes add only higher revisions, and a sweep deletes only rows that do not count.
+  const view = await freeze(backend, { isLive: true, isAwaited: true });
   try {
     const next = view.start(HASH_KV_READER, hash.bounds);
     let step = await next([]);

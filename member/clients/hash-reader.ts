@@ -1,5 +1,6 @@
 import type { BackendRow, ViewReader } from '../../storage/backend/backend.ts';
 import { piecesOf } from '../../storage/backend/pieces.ts';
+import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { type CompactedRows, type HashBounds, RowHash } from '../../storage/mvcc/row-hash.ts';
 
 /** The compacted rows of the next piece, or the hash after the last piece. */
@@ -11,7 +12,7 @@ export const HASH_KV_READER: ViewReader<HashBounds, readonly boolean[], HashStep
   name: 'HASH_KV_READER',
   start: (view, bounds) => {
     const hash = new RowHash(bounds);
-    const pieces = piecesOf(view, 'revision');
+    const pieces = piecesOf(view, 'revision', { to: encodeRevisionKey(bounds.revision + 1, 0, false) });
     let held: readonly BackendRow[] = [];
     return async (kept) => {
       hash.add(held, kept);

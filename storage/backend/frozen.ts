@@ -1,12 +1,18 @@
 import type { Backend, BackendView, FrozenView, ViewOptions, ViewReader } from './backend.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 
+export interface FreezeOptions extends ViewOptions {
+  /** Whether a client waits for the read, so that only a much larger database is worth the start of a thread. */
+  readonly isAwaited?: boolean;
+}
+
 /**
  * Returns a view for reading the whole store, with every write that has resolved. Its readers run on another thread if
  * the backend offers one, and otherwise on this thread, in a view with `options`. Errors: DiskError.
  */
-export async function freeze(backend: Backend, options?: ViewOptions): Promise<FrozenView> {
-  return (await backend.freezeOnThread?.()) ?? onThisThread(backend.view(options));
+export async function freeze(backend: Backend, options: FreezeOptions = {}): Promise<FrozenView> {
+  const isQuicker = options.isAwaited && (await backend.size()).totalBytes < BACKEND_LIMITS.leastAwaitedThreadedBytes;
+  return (isQuicker ? undefined : await backend.freezeOnThread?.()) ?? onThisThread(backend.view(options));
 }
 
 /** Runs readers on the calling thread. */

@@ -35,6 +35,8 @@ export const BACKEND_LIMITS = {
   scanRows: 4096,
   /** A smaller database is read whole on the calling thread, which takes less time and memory than starting another. */
   leastThreadedBytes: 16 * 1024 * 1024,
+  /** The same while a client waits. A thread's start and its compilers take about as long as the read of this much. */
+  leastAwaitedThreadedBytes: 128 * 1024 * 1024,
   /** The descriptors of an open checkpoint: one for each of the 64 shards of RocksDB's file cache, and the thread's. */
   checkpointFiles: 72,
   /** The reading thread's young generation, which bounds its garbage, and how much nicer it is than the process. */

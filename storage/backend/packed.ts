@@ -55,6 +55,7 @@ export class PackedBackend implements Backend {
   /** The error of a failed rewrite. All later writes fail with it, so that the stored writes have no gap. */
   #failure: unknown;
   #isClosing = false;
+  #deletedPacks = 0;
 
   constructor(inner: Backend, path: string, onDamage: (error: DiskError) => void) {
     this.#inner = inner;
@@ -139,7 +140,10 @@ export class PackedBackend implements Backend {
   }
 
   view(options?: ViewOptions): BackendView {
-    return new PackedView(this.#inner.view(options), (row) => this.#learned(row).rows);
+    const deleted = this.#deletedPacks;
+    // A view may still see a pack that was deleted later, whose key must not return.
+    const open = (row: BackendRow): Pack => (deleted === this.#deletedPacks ? this.#learned(row) : this.#opened(row));
+    return new PackedView(this.#inner.view(options), (row) => open(row).rows);
   }
 
   async freezeOnThread(): Promise<FrozenView | undefined> {
@@ -257,7 +261,10 @@ export class PackedBackend implements Backend {
     const others = ops.filter(({ space }) => space !== PACKED_SPACE);
     for (const pack of ofPacks) {
       if (pack.op === 'put') this.packKeys.add(pack);
-      else this.packKeys.delete(pack.key);
+      else {
+        this.packKeys.delete(pack.key);
+        this.#deletedPacks++;
+      }
     }
     const written = this.#inner.write([...ofPacks, ...others], options);
     this.#newest = written.catch(() => undefined);

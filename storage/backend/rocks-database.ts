@@ -67,7 +67,7 @@ export async function openDatabase(
   if (openPaths.has(path)) throw new DiskError('LOCKED', path, 'this process has the database open already');
   openPaths.add(path);
   try {
-    const store = new (withLongKeys(options.isCheckpoint ? forFullScans(Store) : Store))(path, {
+    const store = new (withLongKeys(withSlabs(Store)))(path, {
       keyEncoding: 'binary',
       encoding: false,
       readOnly: options.readOnly,
@@ -173,18 +173,11 @@ async function loadBinding({ maxCacheBytes = Number.POSITIVE_INFINITY }: RocksOp
   }
 }
 
-/**
- * Adapts a store to reading everything once. Its blocks stay out of the shared cache. Values are copied into slabs, which
- * costs much less than a buffer for each, but a value keeps its whole slab alive.
- */
-function forFullScans(Base: typeof Store): typeof Store {
+/** Copies the values of scans into slabs. That costs much less than a buffer for each, but a value keeps its slab alive. */
+function withSlabs(Base: typeof Store): typeof Store {
   return class extends Base {
     override decoderCopies = true;
     #slab = Buffer.alloc(0);
-
-    override getRange(...[context, options]: Parameters<Store['getRange']>): ReturnType<Store['getRange']> {
-      return super.getRange(context, { ...options, fillCache: false });
-    }
 
     override decodeValue(value: Parameters<Store['decodeValue']>[0]): Buffer {
       const { end } = value as { readonly end?: number };

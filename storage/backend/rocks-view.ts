@@ -28,6 +28,9 @@ interface Row {
 const NOTHING = new Uint8Array(0);
 /** A key outside every keyspace. */
 const NO_KEY = Buffer.of(0);
+/** The options of an iterator. Only the lookup of a single row is likely to be repeated. */
+const LOOKUP = { fillCache: true };
+const FULL_SCAN = { fillCache: false, readaheadSize: BACKEND_LIMITS.scanBytes };
 
 /**
  * A read-only transaction. Unless it is live, it holds a RocksDB snapshot, so all of its scans see the same state. A scan that continues
@@ -86,7 +89,7 @@ export class RocksView implements BackendView {
     const rows: BackendRow[] = [];
     const end = to === undefined ? undefined : this.#keys.of(space, to);
     let bytes = 0;
-    if (limit > 0 && maxBytes > 0) this.#position(space, this.#keys.of(space, from));
+    if (limit > 0 && maxBytes > 0) this.#position(space, this.#keys.of(space, from), limit === 1 ? LOOKUP : FULL_SCAN);
     while (rows.length < limit && bytes < maxBytes) {
       const row = this.#next();
       if (row === undefined) break;
@@ -112,7 +115,7 @@ export class RocksView implements BackendView {
   }
 
   /** Positions the iterator before the first key of the keyspace that is at or after `start`. */
-  #position(space: Keyspace, start: Buffer): void {
+  #position(space: Keyspace, start: Buffer, options: typeof LOOKUP | typeof FULL_SCAN): void {
     const last = this.#lastKey;
     const follows =
       last !== undefined &&
@@ -121,7 +124,7 @@ export class RocksView implements BackendView {
       last.equals(start.subarray(0, -1));
     if (follows) return;
     this.#leave();
-    const range = { start: start.subarray(0, BACKEND_LIMITS.shortKeyBytes), end: this.#keys.endOf(space) };
+    const range = { start: start.subarray(0, BACKEND_LIMITS.shortKeyBytes), end: this.#keys.endOf(space), ...options };
     const found =
       space === 'revision'
         ? this.#snapshot.getRange(range)

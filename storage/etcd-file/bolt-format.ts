@@ -1,3 +1,4 @@
+import { writeUint32 } from '../../base/little-endian.ts';
 import { PAGE_SIZES } from './limits.ts';
 
 /**
@@ -85,11 +86,17 @@ export interface PageHeader {
   readonly overflow: number;
 }
 
-export function writePageHeader(target: Buffer, header: PageHeader): void {
-  target.writeBigUInt64LE(BigInt(header.id), 0);
-  target.writeUInt16LE(header.flags, 8);
-  target.writeUInt16LE(header.count, 10);
-  target.writeUInt32LE(header.overflow, 12);
+/** Writes a page's header at `at`, and returns the offset after it. */
+export function writePageHeader(target: Uint8Array, { id, flags, count, overflow }: PageHeader, at = 0): number {
+  writePageId(target, at, id);
+  writeUint32(target, at + 8, flags | (count << 16));
+  return writeUint32(target, at + 12, overflow);
+}
+
+/** Writes a page number, which has 64 bits. */
+export function writePageId(target: Uint8Array, at: number, id: number): void {
+  writeUint32(target, at, id);
+  writeUint32(target, at + 4, Math.floor(id / 2 ** 32));
 }
 
 export function readPageHeader(page: Buffer): PageHeader {

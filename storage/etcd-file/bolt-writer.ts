@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { writeUint32 } from '../../base/little-endian.ts';
 import {
   BUCKET_FLAG,
   BUCKET_HEADER_BYTES,
@@ -7,7 +8,9 @@ import {
   PAGE_BYTES,
   PAGE_HEADER_BYTES,
   PageFlag,
+  type PageHeader,
   writePageHeader,
+  writePageId,
 } from './bolt-format.ts';
 import { type PageElement, type PageSink, TreePacker } from './tree-packer.ts';
 
@@ -54,7 +57,8 @@ export async function* writeBoltFile(buckets: readonly BoltBucket[], plan: BoltP
   const packing = new BucketPacking(builder);
   for await (const step of packing.all(buckets)) {
     void step;
-    yield* builder.take();
+    const pages = builder.take();
+    if (pages.length > 0) yield pages;
   }
   assert(
     packing.root === plan.root && builder.pages === meta.pages,
@@ -93,7 +97,7 @@ class BucketPacking {
 
 function bucketAt(root: number): Buffer {
   const value = Buffer.alloc(BUCKET_HEADER_BYTES);
-  value.writeBigUInt64LE(BigInt(root), 0);
+  writePageId(value, 0, root);
   return value;
 }
 
@@ -114,47 +118,53 @@ class PageCounter implements PageSink {
   }
 }
 
-class PageBuilder implements PageSink {
-  pages = FIRST_PAGE;
-  #built: Buffer[] = [];
+interface Page {
+  readonly header: PageHeader;
+  readonly elements: readonly PageElement[];
+}
 
-  page(flags: number, elements: readonly PageElement[], sizeBytes: number): number {
-    const id = this.pages;
-    const length = Math.ceil(sizeBytes / PAGE_BYTES);
-    this.pages += length;
-    const page = Buffer.alloc(length * PAGE_BYTES);
-    writePageHeader(page, { id, flags, count: elements.length, overflow: length - 1 });
-    let at = PAGE_HEADER_BYTES + ELEMENT_BYTES * elements.length;
-    elements.forEach((element, i) => {
-      const header = PAGE_HEADER_BYTES + ELEMENT_BYTES * i;
-      at = writeElement(page, header, at, element);
-    });
-    this.#built.push(page);
+class PageBuilder extends PageCounter {
+  #waiting: Page[] = [];
+
+  override page(flags: number, elements: readonly PageElement[], sizeBytes: number): number {
+    const id = super.page(flags, elements, sizeBytes);
+    this.#waiting.push({ header: { id, flags, count: elements.length, overflow: this.pages - id - 1 }, elements });
     return id;
   }
 
-  /** Returns the pages built since the last call. */
-  take(): readonly Buffer[] {
-    const built = this.#built;
-    this.#built = [];
-    return built;
+  /** Returns the pages since the last call, in one buffer. */
+  take(): Buffer {
+    const first = this.#waiting[0]?.header.id ?? this.pages;
+    const bytes = Buffer.alloc((this.pages - first) * PAGE_BYTES);
+    for (const page of this.#waiting) writePage(bytes, (page.header.id - first) * PAGE_BYTES, page);
+    this.#waiting = [];
+    return bytes;
+  }
+}
+
+function writePage(bytes: Uint8Array, start: number, { header, elements }: Page): void {
+  let slot = writePageHeader(bytes, header, start);
+  let at = slot + ELEMENT_BYTES * elements.length;
+  for (const element of elements) {
+    at = writeElement(bytes, slot, at, element);
+    slot += ELEMENT_BYTES;
   }
 }
 
 /** Writes an element's header at `header` and its bytes at `at`. Returns the offset for the next element's bytes. */
-function writeElement(page: Buffer, header: number, at: number, element: PageElement): number {
+function writeElement(bytes: Uint8Array, header: number, at: number, element: PageElement): number {
   const { key } = element;
-  page.set(key, at);
+  bytes.set(key, at);
   if ('child' in element) {
-    page.writeUInt32LE(at - header, header);
-    page.writeUInt32LE(key.length, header + 4);
-    page.writeBigUInt64LE(BigInt(element.child), header + 8);
+    writeUint32(bytes, header, at - header);
+    writeUint32(bytes, header + 4, key.length);
+    writePageId(bytes, header + 8, element.child);
     return at + key.length;
   }
-  page.writeUInt32LE(element.flags, header);
-  page.writeUInt32LE(at - header, header + 4);
-  page.writeUInt32LE(key.length, header + 8);
-  page.writeUInt32LE(element.value.length, header + 12);
-  page.set(element.value, at + key.length);
+  writeUint32(bytes, header, element.flags);
+  writeUint32(bytes, header + 4, at - header);
+  writeUint32(bytes, header + 8, key.length);
+  writeUint32(bytes, header + 12, element.value.length);
+  bytes.set(element.value, at + key.length);
   return at + key.length + element.value.length;
 }

@@ -15,10 +15,11 @@ export const ETCD_FILE_LIMITS = {
   maxSmallRows: 1_000_000,
   /** Approximate size of a batch of restored rows. */
   batchBytes: 1024 * 1024,
-  /** Bytes of the file that are produced at a time, a multiple of `blobBytes`. */
-  pieceBytes: 512 * 1024,
-  /** Bytes of the file in one message of the Snapshot call. Source: etcd maintenance.go, snapshotSendBufferSize. */
-  blobBytes: 32 * 1024,
+  /**
+   * The most bytes of the file in one message of the Snapshot call. etcd sends 32 KiB, for which both sides pay more.
+   * gRPC's clients accept 4 MiB by default.
+   */
+  blobBytes: 512 * 1024,
 } as const;
 
 /** The range of page sizes on the platforms that bbolt supports. */

@@ -3,7 +3,6 @@ import type { BackendView } from '../backend/backend.ts';
 import { streamReader } from '../backend/frozen.ts';
 import { planBoltFile, writeBoltFile } from './bolt-writer.ts';
 import { etcdBuckets } from './export.ts';
-import { ETCD_FILE_LIMITS } from './limits.ts';
 
 /** A piece of a snapshot file, in order. */
 export interface SnapshotPiece {
@@ -13,7 +12,7 @@ export interface SnapshotPiece {
 }
 
 /**
- * Streams a backend view as an etcd snapshot file: the database in pieces of ETCD_FILE_LIMITS.pieceBytes, then its
+ * Streams a backend view as an etcd snapshot file: the database in pieces of whole pages, then its
  * SHA-256. The view is read twice, first to compute the layout, and the caller must close it. Nothing is read ahead of
  * the consumer, and memory use does not depend on the size of the store. Errors: DiskError.
  */
@@ -22,7 +21,7 @@ export async function* etcdSnapshot(view: BackendView): AsyncGenerator<SnapshotP
   const plan = await planBoltFile(buckets);
   const hash = createHash('sha256');
   let remainingBytes = plan.sizeBytes;
-  for await (const bytes of inPieces(writeBoltFile(buckets, plan))) {
+  for await (const bytes of writeBoltFile(buckets, plan)) {
     hash.update(bytes);
     remainingBytes -= bytes.length;
     yield { bytes, remainingBytes };
@@ -34,21 +33,3 @@ export const ETCD_SNAPSHOT_READER = streamReader(
   { module: import.meta.url, name: 'ETCD_SNAPSHOT_READER' },
   etcdSnapshot,
 );
-
-async function* inPieces(pages: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
-  const { pieceBytes } = ETCD_FILE_LIMITS;
-  let piece = Buffer.allocUnsafe(pieceBytes);
-  let filled = 0;
-  for await (const page of pages) {
-    for (let at = 0; at < page.length; ) {
-      const copied = page.copy(piece, filled, at);
-      at += copied;
-      filled += copied;
-      if (filled < pieceBytes) continue;
-      yield piece;
-      piece = Buffer.allocUnsafe(pieceBytes);
-      filled = 0;
-    }
-  }
-  if (filled > 0) yield piece.subarray(0, filled);
-}

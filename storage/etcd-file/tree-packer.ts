@@ -50,7 +50,7 @@ export class TreePacker {
     const level = this.#level(height);
     const [first] = level.elements;
     assert(first !== undefined && count > 0, 'a page that is written has elements');
-    const key = Uint8Array.from(first.key); // copy, so that the key does not retain its batch
+    const key = new Uint8Array(first.key); // copy, so that the key does not retain its batch
     const child = this.#write(level, count);
     if (height + 1 === this.#levels.length) this.#levels.push(new Level(PageFlag.branch));
     this.#add(height + 1, { key, child });
@@ -93,10 +93,11 @@ class Level {
   }
 
   take(count: number): { readonly elements: readonly PageElement[]; readonly sizeBytes: number } {
-    const taken = this.elements.slice(0, count);
-    this.elements = this.elements.slice(count);
-    const sizeBytes = PAGE_HEADER_BYTES + totalSize(taken);
-    this.#sizeBytes = PAGE_HEADER_BYTES + totalSize(this.elements);
+    const taken = this.elements;
+    this.elements = count === taken.length ? [] : taken.splice(count);
+    const keptBytes = totalSize(this.elements);
+    const sizeBytes = this.#sizeBytes - keptBytes;
+    this.#sizeBytes = PAGE_HEADER_BYTES + keptBytes;
     return { elements: taken, sizeBytes };
   }
 }

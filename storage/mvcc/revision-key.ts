@@ -27,9 +27,16 @@ export function decodeRevisionKey(
 /** Converts a row key to etcd's form: main, '_', sub, and 't' for a tombstone. */
 export function etcdRevisionKey(key: Uint8Array): Uint8Array {
   const longer = allocateBytes(key.length + 1);
-  for (let i = 0; i < key.length; i++) longer[i < 8 ? i : i + 1] = key[i] as number;
-  longer[8] = SEPARATOR;
+  writeEtcdRevisionKey(longer, 0, key);
   return longer;
+}
+
+/** Writes `etcdRevisionKey(key)` at `offset`, and returns the offset after it. */
+export function writeEtcdRevisionKey(target: Uint8Array, offset: number, key: Uint8Array): number {
+  for (let i = 0; i < 8; i++) target[offset + i] = key[i] as number;
+  target[offset + 8] = SEPARATOR;
+  for (let i = 8; i < key.length; i++) target[offset + i + 1] = key[i] as number;
+  return offset + key.length + 1;
 }
 
 export function writeUint64(target: Uint8Array, offset: number, value: number): void {
@@ -41,7 +48,10 @@ export function writeUint64(target: Uint8Array, offset: number, value: number): 
 }
 
 export function readUint64(bytes: Uint8Array, offset: number): number {
-  let value = 0;
-  for (let i = 0; i < 8; i++) value = value * 256 + (bytes[offset + i] as number);
-  return value;
+  return readUint32(bytes, offset) * TWO_32 + readUint32(bytes, offset + 4);
+}
+
+function readUint32(bytes: Uint8Array, at: number): number {
+  const high = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+  return (high | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)) >>> 0;
 }

@@ -1,7 +1,7 @@
-import { byteString, EMPTY_BYTES, utf8Bytes } from '../../base/bytes.ts';
+import { allocateBytes, byteStringAt, EMPTY_BYTES, utf8Bytes } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { parseKeyValue } from './key-value.ts';
-import { decodeRevisionKey, etcdRevisionKey } from './revision-key.ts';
+import { decodeRevisionKey, writeEtcdRevisionKey } from './revision-key.ts';
 
 /** The name of etcd's revision bucket, which starts the hash. */
 const BUCKET = utf8Bytes('key');
@@ -29,6 +29,8 @@ type Rows = readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
 export class RowHash {
   value = crc32c(BUCKET);
   readonly #bounds: HashBounds;
+  /** The buffer in which the rows of a piece are joined, because one long input is hashed faster than many short ones. */
+  #joined = EMPTY_BYTES;
 
   constructor(bounds: HashBounds) {
     this.#bounds = bounds;
@@ -39,9 +41,10 @@ export class RowHash {
     const compacted = { keys: [] as string[], mains: [] as number[], subs: [] as number[] };
     for (const { key, value } of rows) {
       const at = decodeRevisionKey(key);
-      if (at === undefined || at.main > this.#bounds.compactedAt) continue;
+      if (at === undefined) continue;
+      if (at.main > this.#bounds.compactedAt) break;
       const fields = parseKeyValue(value);
-      compacted.keys.push(byteString(fields ? value.subarray(fields.keyStart, fields.keyEnd) : EMPTY_BYTES));
+      compacted.keys.push(fields ? byteStringAt(value, fields.keyStart, fields.keyEnd) : '');
       compacted.mains.push(at.main);
       compacted.subs.push(at.sub);
     }
@@ -51,12 +54,20 @@ export class RowHash {
   /** Takes the next rows of the `revision` keyspace, in order. `kept` has one element for each of their compacted rows. */
   add(rows: Rows, kept: readonly boolean[]): void {
     const { revision, compactedAt } = this.#bounds;
+    let sizeBytes = 0;
+    for (const { key, value } of rows) sizeBytes += key.length + 1 + value.length;
+    if (sizeBytes > this.#joined.length) this.#joined = allocateBytes(2 * sizeBytes);
+    const joined = this.#joined;
+    let end = 0;
     let compacted = 0;
     for (const { key, value } of rows) {
       const at = decodeRevisionKey(key);
       if (at === undefined || (at.main <= compactedAt && !kept[compacted++])) continue;
       if (at.main > revision || (at.tombstone && at.main === compactedAt)) continue;
-      this.value = crc32c(value, crc32c(etcdRevisionKey(key), this.value));
+      end = writeEtcdRevisionKey(joined, end, key);
+      joined.set(value, end);
+      end += value.length;
     }
+    this.value = crc32c(joined.subarray(0, end), this.value);
   }
 }

@@ -93,6 +93,12 @@ test('a small database, and one without a checkpoint, are read on the calling th
   assert.equal(reasons.length, 1);
 });
 
+test('a database of moderate size is read on the calling thread while a client waits', async (t) => {
+  const view = await freeze((await filled(t)).backend, { isAwaited: true });
+  assert.equal((await view.start(PROBE, undefined)('describe')).isMainThread, true);
+  await view.close();
+});
+
 test('closing a backend ends its readers, and the next open deletes the checkpoints of a killed process', async (t) => {
   const { backend, store, path, checkpoints } = await filled(t);
   const view = await freeze(backend);

@@ -15,6 +15,7 @@ import { MemoryBackends } from '../../../storage/backend/memory.ts';
 import { packedStore } from '../../../storage/backend/packed.ts';
 import { packed, unpacked } from '../../../storage/backend/packs.ts';
 import { rocksStore } from '../../../storage/backend/rocks.ts';
+import { encodeRevisionKey } from '../../../storage/mvcc/revision-key.ts';
 import { backendSuite } from './suite.ts';
 
 const ALL = { limit: 1e9, maxBytes: 1e9 };
@@ -269,4 +270,17 @@ test('the first write may have more rows than a call can have arguments', async 
     Array.from({ length: 150_000 }, (_, n): BackendOp => ({ op: 'put', space: 'revision', key: keyOf(n), value })),
   );
   assert.deepEqual(await backend.get('revision', keyOf(149_999)), value);
+});
+
+test('a view from before a purge does not add the deleted packs to the size', async () => {
+  const backend = await packedStore(new MemoryBackends(), noDamage).open('/db');
+  const keyOf = (main: number): Uint8Array => encodeRevisionKey(main, 0, false);
+  for (const main of [1, 2])
+    await backend.write([{ op: 'put', space: 'revision', key: keyOf(main), value: new Uint8Array(1000) }]);
+  const view = backend.view();
+  await backend.purge({ from: keyOf(0), to: keyOf(2) }, () => true);
+  assert.equal((await view.scan('revision', ALL)).length, 2);
+  assert.equal(backend.packKeys.totalBytes, 1000);
+  await view.close();
+  await backend.close();
 });

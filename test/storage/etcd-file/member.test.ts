@@ -93,7 +93,7 @@ test('the hash of everything is that of the file', async () => {
   hash = await kv.hashKv({ revision: 0 });
 });
 
-test('pieces are of 32 KiB, count down, and end with the digest', async () => {
+test('pieces are bounded, count down, and end with the digest', async () => {
   let total: number | undefined;
   let received = 0;
   const digest = createHash('sha256');
@@ -104,7 +104,7 @@ test('pieces are of 32 KiB, count down, and end with the digest', async () => {
     last = blob;
     if (remainingBytes === 0 && blob.length === 32) break;
     total ??= remainingBytes + blob.length;
-    assert.ok(blob.length === ETCD_FILE_LIMITS.blobBytes || remainingBytes === 0);
+    assert.ok(blob.length > 0 && blob.length <= ETCD_FILE_LIMITS.blobBytes);
     received += blob.length;
     assert.equal(remainingBytes, total - received);
     digest.update(blob);
