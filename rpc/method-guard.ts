@@ -4,6 +4,7 @@ import { GrpcCode } from '../etcd-client/status.ts';
 import { KVService, MaintenanceService } from '../proto/gen/etcd.ts';
 import { withCredentials } from './credentials.ts';
 import { RpcError } from './errors.ts';
+import { MappedRequests } from './mapped-requests.ts';
 import type { MemberView } from './member-view.ts';
 import {
   type CallContext,
@@ -36,8 +37,12 @@ export function guardedMethod(
   { member, trustsCertificates = false, onClient = () => undefined }: MethodGuard,
 ): MethodHandler {
   const { maxMessageBytes = DEFAULT_MAX_MESSAGE_BYTES } = handler;
+  const sized = (request: Uint8Array): Uint8Array => {
+    if (request.length > maxMessageBytes) throw messageTooLarge(request.length, maxMessageBytes);
+    return request;
+  };
   const check = (context: CallContext, request: Uint8Array | undefined): void => {
-    if (request !== undefined) checkSize(request, maxMessageBytes);
+    if (request !== undefined) sized(request);
     if (member.isLearner() && !servedByLearner(handler.path, request)) throw new StoreError('LEARNER_UNSUPPORTED');
     const version = context.metadata('client-api-version');
     if (version !== undefined && !isUtf8(Buffer.from(version, 'latin1'))) {
@@ -70,44 +75,17 @@ export function guardedMethod(
     case 'bidi':
       return {
         ...handler,
-        call: async (
-          requests: AsyncIterable<Uint8Array>,
-          responses: ResponseStream<Uint8Array>,
-          context: CallContext,
-        ) => {
-          check(context, undefined);
-          return handler.call(
-            sized(requests, maxMessageBytes),
-            responses,
-            withCredentials(context, trustsCertificates),
-          );
+        call: (requests: AsyncIterable<Uint8Array>, responses: ResponseStream<Uint8Array>, context: CallContext) => {
+          try {
+            check(context, undefined);
+            const checked = new MappedRequests(requests, sized);
+            return handler.call(checked, responses, withCredentials(context, trustsCertificates));
+          } catch (error) {
+            return Promise.reject(error);
+          }
         },
       };
   }
-}
-
-function checkSize({ length }: Uint8Array, maxBytes: number): void {
-  if (length > maxBytes) throw messageTooLarge(length, maxBytes);
-}
-
-/** Checks the size of each request. It is not a generator, which would cost three more promises per request. */
-function sized(requests: AsyncIterable<Uint8Array>, maxBytes: number): AsyncIterable<Uint8Array> {
-  return {
-    [Symbol.asyncIterator]: () => {
-      const messages = requests[Symbol.asyncIterator]();
-      return {
-        next: async () => {
-          const result = await messages.next();
-          if (!result.done) checkSize(result.value, maxBytes);
-          return result;
-        },
-        return: async () => {
-          await messages.return?.();
-          return { done: true, value: undefined };
-        },
-      };
-    },
-  };
 }
 
 function servedByLearner(path: string, request: Uint8Array | undefined): boolean {

@@ -7,6 +7,7 @@ import type { Method } from '../proto/method.ts';
 import { WireError } from '../proto/reader.ts';
 import { RpcError } from './errors.ts';
 import { RPC_LIMITS } from './limits.ts';
+import { MappedRequests } from './mapped-requests.ts';
 
 /** A service's view of one call, independent of the transport. `timeoutMs` is set if the caller has a deadline. */
 export interface CallContext extends CallOptions {
@@ -149,22 +150,7 @@ export function decoding<Request, Response>(
   method: Method<Request, Response>,
   requests: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Request> {
-  return {
-    [Symbol.asyncIterator]: () => {
-      const messages = requests[Symbol.asyncIterator]();
-      return {
-        // Not a generator, which would cost three more promises per request.
-        next: async () => {
-          const { done, value } = await messages.next();
-          return done ? { done, value: undefined } : { done: false, value: decodeStreamed(method, value) };
-        },
-        return: async () => {
-          await messages.return?.();
-          return { done: true, value: undefined };
-        },
-      };
-    },
-  };
+  return new MappedRequests(requests, (bytes) => decodeStreamed(method, bytes));
 }
 
 /** Decodes a streamed request. grpc-go uses a different error message for streams than for unary calls. */

@@ -112,7 +112,7 @@ export class LeaseKeeper {
   }
 
   /** Renews a lease on the leader. The TTL is 0 if it does not exist. Errors: TIMEOUT, those of the deadline. */
-  async keepAlive(id: bigint, deadline: Deadline): Promise<LeaseKeepAliveResponse> {
+  keepAlive(id: bigint, deadline: Deadline): Promise<LeaseKeepAliveResponse> {
     return atLeader(this.#options, deadline, {
       here: () => this.keepAliveHere(id, deadline),
       there: async (leader) => {

@@ -203,13 +203,13 @@ class LocalClient implements KvClient {
 
   async leaseKeepAlive(id: bigint, options?: CallOptions): Promise<LeaseKeepAliveResponse> {
     this.#assertVoter();
-    await this.#mayRenew(id, options);
+    if (!this.#access.isOwn && this.#member.machine.auth.enabled) await this.#mayRenew(id, options);
     const header = this.#member.header(); // taken before the renewal, as in etcd
     const renewed = await this.#askLessor(options, {
       etcd: (etcd, call) => etcd.leaseKeepAlive(id, call),
       own: (deadline) => this.#member.leases.keepAlive(id, deadline),
     });
-    return { ...renewed, header };
+    return { header, ID: renewed.ID, TTL: renewed.TTL };
   }
 
   async leaseTimeToLive(request: LeaseTimeToLiveRequest, options?: CallOptions): Promise<LeaseTimeToLiveResponse> {
@@ -376,8 +376,6 @@ class LocalClient implements KvClient {
 
   /** Authorizes a renewal. It keeps the lease's keys alive, so it requires write access to them. */
   async #mayRenew(id: bigint, options: CallOptions | undefined): Promise<void> {
-    const { machine } = this.#member;
-    if (this.#access.isOwn || !machine.auth.enabled) return;
     await this.#barrier(options); // the lease's keys must be up to date
     const leases = { get: () => this.#member.machine.lease(id) };
     await this.#demand((rights) => checkAuthenticated(rights) ?? checkLeaseKeys(rights, 'write', leases, id), options);

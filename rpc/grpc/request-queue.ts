@@ -70,7 +70,7 @@ export class RequestQueue implements AsyncIterable<Uint8Array>, AsyncIterator<Ui
   #forget(): void {
     this.#taken++;
     if (this.#taken === this.#messages.length || this.#taken >= 1_024) {
-      this.#messages = this.#messages.slice(this.#taken);
+      this.#messages = this.#taken === this.#messages.length ? [] : this.#messages.slice(this.#taken);
       this.#taken = 0;
     }
   }
