@@ -84,4 +84,7 @@ export const BUDGET_LIMITS = {
   stepShare: 1 / 128,
   idleShare: 0.25,
   idleTicks: 10,
+  /** The young generation is collected after `collectCopiesBytes` of values that have at least `largeCopyBytes` each. */
+  largeCopyBytes: 4 * 1024,
+  collectCopiesBytes: 4 * 1024 * 1024,
 } as const;

@@ -107,6 +107,11 @@ export class MemoryBudget {
     this.#gauge?.passed(bytes);
   }
 
+  /** See `MemoryGauge.copied`. */
+  copied(bytes: number): void {
+    this.#gauge?.copied(bytes);
+  }
+
   /** Reports whether a claim that holds `heldBytes` for this use could take `bytes` more now. */
   fits(use: MemoryUse, bytes: number, heldBytes = 0): boolean {
     const { connections, requests, responses } = this.used;

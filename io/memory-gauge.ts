@@ -13,6 +13,8 @@ export interface ProcessMemory {
    * returns the heap's empty pages to the system.
    */
   collect(type: 'minor' | 'full' | 'shrinking'): void;
+  /** Collects the newest objects, without waiting until their buffers are freed. */
+  collectYoung?(): void;
 }
 
 /**
@@ -36,6 +38,8 @@ export class MemoryGauge {
   #unshrunkBytes = 0;
   #nextShrinkTick = 0;
   #ticks = 0;
+  /** The size of the large values since the last `collectYoung`. */
+  #copiedBytes = 0;
 
   constructor(process: ProcessMemory, limitBytes: number) {
     this.#process = process;
@@ -52,6 +56,18 @@ export class MemoryGauge {
     this.#unmeasuredBytes += bytes;
     this.dropped(bytes);
     this.expect(0);
+  }
+
+  /**
+   * Records a value that was copied several times on its way. Large copies hardly fill the young generation, but count
+   * toward the limit of the old one, so V8 would free them with a full collection for every few megabytes of values.
+   */
+  copied(bytes: number): void {
+    if (bytes < LIMITS.largeCopyBytes) return;
+    this.#copiedBytes += bytes;
+    if (this.#copiedBytes < LIMITS.collectCopiesBytes) return;
+    this.#copiedBytes = 0;
+    this.#process.collectYoung?.();
   }
 
   /** Records a change of the claimed bytes. */

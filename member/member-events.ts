@@ -122,6 +122,7 @@ export class MemberEvents {
     const { member, leases } = context;
     context.compactor.applied(entry.data.length);
     context.background.wrote(entry.data.length);
+    member.budget.copied(entry.data.length);
     context.metrics.applied(applied);
     context.checkpointer.applied(applied);
     // etcd has handled the renewals so far, so every lease starts again with its full TTL.

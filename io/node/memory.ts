@@ -152,6 +152,7 @@ export const processMemory: ProcessMemory = {
     // Another thread frees the dead buffers, and the next collection waits for it.
     collectGarbage('minor');
   },
+  collectYoung: () => collectGarbage('minor'),
 };
 
 type Collect = (options?: { readonly type: 'minor' | 'major'; readonly flavor?: 'last-resort' }) => void;

@@ -156,3 +156,18 @@ test('the buffers of a copy are collected between ticks', () => {
     assert.ok(process.residentBytes() < 384 * MIB);
   }
 });
+
+test('the copies of large values are collected after every 4 MiB, and those of small ones are left to V8', () => {
+  let collections = 0;
+  const collectYoung = (): number => collections++;
+  const budget = fullBudget({
+    residentBytes: () => 0,
+    allocatedBytes: () => 0,
+    collect: () => undefined,
+    collectYoung,
+  });
+  for (let i = 0; i < 10_000; i++) budget.copied(1000);
+  assert.equal(collections, 0);
+  for (let i = 0; i < 9; i++) budget.copied(MIB);
+  assert.equal(collections, 2);
+});
