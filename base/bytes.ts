@@ -84,25 +84,30 @@ export function hexOf(bytes: Uint8Array): string {
 /** Small allocations share a buffer of this size, each aligned to eight bytes. */
 const SHARED_BYTES = 32 * 1024;
 const MAX_SMALL_BYTES = SHARED_BYTES / 8;
-let shared = new ArrayBuffer(SHARED_BYTES);
-let sharedEnd = 0;
 
 /**
  * Allocates uninitialized bytes. It returns a plain Uint8Array, because creating a Buffer takes six calls and a view of
  * one takes four, which is noticeable before the code is optimized.
  */
-export function allocateBytes(sizeBytes: number): Uint8Array {
-  if (sizeBytes > MAX_SMALL_BYTES) {
-    const { buffer, byteOffset } = NodeBuffer.allocUnsafeSlow(sizeBytes);
-    return new Uint8Array(buffer, byteOffset, sizeBytes);
-  }
-  if (sharedEnd + sizeBytes > SHARED_BYTES) {
-    shared = new ArrayBuffer(SHARED_BYTES);
-    sharedEnd = 0;
-  }
-  const start = sharedEnd;
-  sharedEnd = (start + sizeBytes + 7) & ~7;
-  return new Uint8Array(shared, start, sizeBytes);
+export const allocateBytes = byteAllocator();
+
+/** Returns an `allocateBytes` with buffers of its own, for bytes that would keep unrelated ones in memory for long. */
+export function byteAllocator(): (sizeBytes: number) => Uint8Array {
+  let shared = new ArrayBuffer(0);
+  let sharedEnd = SHARED_BYTES + 1;
+  return (sizeBytes) => {
+    if (sizeBytes > MAX_SMALL_BYTES) {
+      const { buffer, byteOffset } = NodeBuffer.allocUnsafeSlow(sizeBytes);
+      return new Uint8Array(buffer, byteOffset, sizeBytes);
+    }
+    if (sharedEnd + sizeBytes > SHARED_BYTES) {
+      shared = new ArrayBuffer(SHARED_BYTES);
+      sharedEnd = 0;
+    }
+    const start = sharedEnd;
+    sharedEnd = (start + sizeBytes + 7) & ~7;
+    return new Uint8Array(shared, start, sizeBytes);
+  };
 }
 
 /**

@@ -33,7 +33,6 @@ import { LogCompactor } from './log/log-compactor.ts';
 import { SnapshotReceiver } from './log/snapshot-receiver.ts';
 import { SnapshotSender } from './log/snapshot-sender.ts';
 import { freeBytesAt } from './member-io.ts';
-import { maxEventsOf } from './memory-shares.ts';
 import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-calls.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers, resultOf } from './peers/peers.ts';
@@ -72,7 +71,7 @@ export function makeReplica(context: MemberContext): Replica {
     maxUnwrittenBytes: () => member.budget.plan.bufferBytes,
     wantsPrevious: () => context.watches.hub.wantsPrevious,
     isAwaited: (commandId) => context.proposals.isPending(commandId),
-    maxEvents: () => maxEventsOf(member.budget),
+    maxEvents: () => context.watches.maxEvents,
     fits: (bytes) => member.budget.fits('responses', bytes),
     persisted: (raftState.entries.at(-1)?.index ?? raftState.snapshot.index) as Index,
     onApplied: (applied, entry) => events.onApplied(applied, entry),

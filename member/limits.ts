@@ -45,6 +45,8 @@ export const MEMBER_LIMITS = {
   hurryReadsMs: 10,
   /** Entries that delete more keys than this by ranges or leases are applied in separate turns. */
   turnDeletedKeys: 2000,
+  /** A larger deletion has no events while the member has no watchers. */
+  maxUnwatchedEvents: 10_000,
   /** How far the backend may lag, in operations and bytes. Beyond that, applying and compaction wait for it. */
   maxUnwrittenOps: 100_000,
   maxUnwrittenBytes: 64 * 1024 * 1024,
@@ -88,7 +90,7 @@ export const MEMBER_LIMITS = {
   /** A snapshot that no follower has read for this long is closed. */
   snapshotIdleMs: 10_000,
   /**
-   * Superseded revisions deleted per compaction step, and the pause between steps.
+   * Superseded revisions deleted per compaction step, and the pause between steps unless a client waits.
    * Source: etcd compaction-batch-limit and compaction-sleep-interval.
    */
   compactionBatchKeys: 1000,

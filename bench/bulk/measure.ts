@@ -66,5 +66,6 @@ async function recordRow(
   measure: (url: string) => Promise<number>,
 ): Promise<void> {
   for (let round = 1; round <= count; round++)
-    for (const side of orderIn(round, sides)) recorderOf(run, side.name)(name, unit, [await measure(side.urls[0] ?? '')]);
+    for (const side of orderIn(round, sides))
+      recorderOf(run, side.name)(name, unit, [await measure(side.urls[0] ?? '')]);
 }

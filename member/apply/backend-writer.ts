@@ -107,7 +107,9 @@ export class BackendWriter {
   applied(entryBytes: number, changedKeys: number): void {
     this.#unwrittenOps += Math.min(Math.max(1, changedKeys), MEMBER_LIMITS.maxUnsyncedOps);
     this.#unwrittenBytes += entryBytes;
-    this.#startIfWorthIt();
+    // Encoding the rows of a large deletion takes long, so its client gets the response first.
+    if (changedKeys > MEMBER_LIMITS.turnDeletedKeys) this.#startAfter(0);
+    else this.#startIfWorthIt();
   }
 
   /** Makes everything up to `writtenIndex` durable. Errors: DiskError. */
@@ -246,8 +248,13 @@ export class BackendWriter {
       this.#start();
       return;
     }
+    this.#startAfter(MEMBER_LIMITS.backendPauseMs);
+  }
+
+  #startAfter(pauseMs: number): void {
+    this.#cancelPause?.();
     this.#pausedSinceMs = this.#options.clock.nowMs();
-    this.#cancelPause = this.#options.clock.after(MEMBER_LIMITS.backendPauseMs, () => this.#hurry());
+    this.#cancelPause = this.#options.clock.after(pauseMs, () => this.#hurry());
   }
 
   #start(): void {

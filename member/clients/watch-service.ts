@@ -52,6 +52,12 @@ export class WatchService {
     return this.#hub;
   }
 
+  /** The most events that one revision should have. A watcher that comes later can read them from the history. */
+  get maxEvents(): number {
+    const most = maxEventsOf(this.#options.budget);
+    return this.#hub.watcherBytes > 0 ? most : Math.min(most, MEMBER_LIMITS.maxUnwatchedEvents);
+  }
+
   /** Opens a stream. `wake` is called whenever it has responses or has ended. */
   open(wake: () => void): HubStream {
     const { clock, progressIntervalMs, jitter } = this.#options;

@@ -86,13 +86,14 @@ export class StateHash implements StateHashView {
 
   #addRow(index: number, op: BackendOp): void {
     const header = this.#header;
+    const { key } = op;
     const value = op.op === 'put' ? op.value : undefined;
     header[0] = op.op === 'put' ? PUT : DELETE;
     header[1] = SPACE_NUMBER[op.space];
-    writeUint32(header, 2, op.key.length);
+    writeUint32(header, 2, key.length);
     writeUint32(header, 6, value?.length ?? 0);
     writeUint64(header, 10, index);
-    const hash = crc32c(op.key, crc32c(header, this.value));
+    const hash = crc32c(key, crc32c(header, this.value));
     this.value = value === undefined ? hash : crc32c(value, hash);
   }
 }

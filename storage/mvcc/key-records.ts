@@ -91,6 +91,14 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     return byteStringAt(this.names.bytes(block), start, start + this.#records.word(id, NAME_LENGTH));
   }
 
+  /** Copies a key's name to `target` at `offset`. */
+  copyName(id: KeyId, target: Uint8Array, offset: number): void {
+    const block = this.#records.word(id, NAME);
+    const bytes = this.names.bytes(block);
+    const start = this.names.wordAt(block) * 4;
+    for (let i = 0, length = this.nameLength(id); i < length; i++) target[offset + i] = bytes[start + i] as number;
+  }
+
   hash(id: KeyId): number {
     return this.#records.word(id, HASH);
   }

@@ -24,9 +24,9 @@ export function insertWord(words: Uint32Array, at: number, count: number, i: num
   words[at + i] = word;
 }
 
-/** Removes the word at index `i` of a column of `count` words. */
-export function removeWord(words: Uint32Array, at: number, count: number, i: number): void {
-  for (let to = at + i; to < at + count - 1; to++) words[to] = words[to + 1] as number;
+/** Removes `removed` words from index `i` on of a column of `count` words. */
+export function removeWords(words: Uint32Array, at: number, count: number, i: number, removed: number): void {
+  for (let to = at + i; to < at + count - removed; to++) words[to] = words[to + removed] as number;
 }
 
 /** Copies part of a column. A loop is faster than `set` for so few words. */

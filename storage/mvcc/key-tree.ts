@@ -13,7 +13,7 @@ import {
   MAX_FANOUT,
   MIN_FANOUT,
   NEXT,
-  removeWord,
+  removeWords,
   SEPARATORS,
   SIZES,
   UNIT_BYTES,
@@ -81,15 +81,25 @@ export class KeyTree implements Imaged<TreeNumbers> {
     this.#add(undefined, id);
   }
 
-  /** Deletes key `id`, named `name`, which must be in the tree. */
-  delete(name: string, id: KeyId): void {
-    this.#remove(this.#root, this.#height, name, id);
-    this.#size--;
-    if (this.#height === 0 || this.#countOf(this.#root) > 1) return;
+  /** Deletes key `id`, named `name`, which must be in the tree, and the next `count - 1` keys. */
+  delete(name: string, id: KeyId, count = 1): void {
+    for (let left = count - this.#deleteInLeaf(name, id, count); left > 0; ) {
+      const next = this.cursor(name);
+      assert(next.valid, 'the deleted keys must be in the tree');
+      left -= this.#deleteInLeaf(this.#records.name(next.id), next.id, left);
+    }
+  }
+
+  /** Like `delete`, but it stops at the end of the key's leaf. Returns the number of deleted keys. */
+  #deleteInLeaf(name: string, id: KeyId, most: number): number {
+    const removed = this.#remove(this.#root, this.#height, name, id, most);
+    this.#size -= removed;
+    if (this.#height === 0 || this.#countOf(this.#root) > 1) return removed;
     const child = this.#nodes.words(this.#root)[this.#nodes.wordAt(this.#root) + FIRST] as Block;
     this.#nodes.give(this.#root, INNER_UNITS);
     this.#root = child;
     this.#height--;
+    return removed;
   }
 
   /** Returns the number of keys smaller than `name`. */
@@ -307,7 +317,8 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return right;
   }
 
-  #remove(node: Block, level: number, name: string, id: KeyId): void {
+  /** Only the first key of a leaf can be a separator, so the keys after `id` are none. */
+  #remove(node: Block, level: number, name: string, id: KeyId, most: number): number {
     this.#willChange(node, level);
     const words = this.#nodes.words(node);
     const at = this.#nodes.wordAt(node);
@@ -316,19 +327,21 @@ export class KeyTree implements Imaged<TreeNumbers> {
       let i = 0;
       while (i < count && words[at + FIRST + i] !== id) i++;
       assert(i < count, 'the deleted key must be in the tree');
-      removeWord(words, at + FIRST, count, i);
-      words[at + COUNT] = count - 1;
-      return;
+      const removed = Math.min(most, count - i);
+      removeWords(words, at + FIRST, count, i, removed);
+      words[at + COUNT] = count - removed;
+      return removed;
     }
     const i = this.#childOf(words, at, name);
     const child = words[at + FIRST + i] as Block;
-    this.#remove(child, level - 1, name, id);
-    words[at + SIZES + i] = (words[at + SIZES + i] as number) - 1;
+    const removed = this.#remove(child, level - 1, name, id, most);
+    words[at + SIZES + i] = (words[at + SIZES + i] as number) - removed;
     // An empty leaf has no first key, so its separator is replaced after the merge.
     if (this.#countOf(child) > 0) this.#separate(node, level, i, id);
-    if (this.#countOf(child) >= MIN_FANOUT || count === 1) return;
+    if (this.#countOf(child) >= MIN_FANOUT || count === 1) return removed;
     this.#join(node, level, i === count - 1 ? i - 1 : i);
     if (i < (words[at + COUNT] as number)) this.#separate(node, level, i, id);
+    return removed;
   }
 
   /** Replaces the separator of child `i` if it is the deleted key `gone`. */
@@ -372,7 +385,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     }
     const count = words[at + COUNT] as number;
     words[at + SIZES + i] = size;
-    for (const column of [FIRST, SIZES, SEPARATORS]) removeWord(words, at + column, count, i + 1);
+    for (const column of [FIRST, SIZES, SEPARATORS]) removeWords(words, at + column, count, i + 1, 1);
     words[at + COUNT] = count - 1;
     if (isLeaf) {
       this.#nodes.words(left)[this.#nodes.wordAt(left) + NEXT] = rightWords[rightAt + NEXT] as Block;

@@ -1,4 +1,5 @@
-import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { allocateBytes, byteAllocator, EMPTY_BYTES } from '../../base/bytes.ts';
+import type { KeyId, KeyRecords } from './key-records.ts';
 
 /**
  * A hand-written codec for mvccpb.KeyValue: key=1 create_revision=2 mod_revision=3 version=4 value=5 lease=6, in this
@@ -58,9 +59,27 @@ export function writeKeyValue(
   return lease === 0n ? at : writeLease(target, at, lease);
 }
 
+/** Encodes a live key's newest KeyValue without its value, which needs only the index. */
+export function encodeRecord(records: KeyRecords, id: KeyId): Uint8Array {
+  const length = records.nameLength(id);
+  const created = records.createRevision(id);
+  const modified = records.modRevision(id);
+  const version = records.version(id);
+  const lease = records.lease(id);
+  const keyEnd = 1 + varintSize(length) + length;
+  const bytes = allocateBytes(keyEnd + keyValueSize('', created, modified, version, EMPTY_BYTES, lease));
+  bytes[0] = KEY;
+  records.copyName(id, bytes, writeVarint(bytes, 1, length));
+  writeKeyValue(bytes, keyEnd, '', created, modified, version, EMPTY_BYTES, lease);
+  return bytes;
+}
+
+/** The recent events keep their tombstones, and with them the buffers that these are part of. */
+const allocateTombstone = byteAllocator();
+
 /** Encodes a tombstone: its key and, for an event, the revision of the delete (0 to omit it). */
 export function encodeTombstone(key: string, modRevision: number): Uint8Array {
-  const bytes = new Uint8Array(keyValueSize(key, 0, modRevision, 0, EMPTY_BYTES, 0n));
+  const bytes = allocateTombstone(keyValueSize(key, 0, modRevision, 0, EMPTY_BYTES, 0n));
   writeKeyValue(bytes, 0, key, 0, modRevision, 0, EMPTY_BYTES, 0n);
   return bytes;
 }

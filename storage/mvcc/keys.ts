@@ -57,9 +57,18 @@ export class Keys {
 
   /** Moves a key from `live` to `dead`. Its value must already be released. */
   markDeleted(name: string, id: KeyId): void {
-    this.live.delete(name, id);
-    this.dead.insert(name, id);
-    if (this.#unmoved !== undefined) this.#move(id);
+    this.markAllDeleted([name], [id]);
+  }
+
+  /** Like `markDeleted`, for keys that follow each other in `live`. */
+  markAllDeleted(names: readonly string[], ids: readonly KeyId[]): void {
+    for (let i = 0; i < ids.length; i++) {
+      const name = names[i] as string;
+      const id = ids[i] as KeyId;
+      if (i === 0) this.live.delete(name, id, ids.length);
+      this.dead.insert(name, id);
+      if (this.#unmoved !== undefined) this.#move(id);
+    }
   }
 
   /** Moves a key from `dead` to `live`. */

@@ -1,10 +1,10 @@
 import type { Revision } from '../../base/brand.ts';
-import { allocateBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { type RangeRequest, SortOrder, SortTarget } from '../../proto/gen/etcd.ts';
 import type { KeyCursor } from './key-cursor.ts';
 import { type KeyId, type KeyRecords, NO_KEY } from './key-records.ts';
-import { keyValueSize, withoutValue, writeKeyValue } from './key-value.ts';
+import { encodeRecord, withoutValue } from './key-value.ts';
 import type { Keys } from './keys.ts';
 import type { RevisionPair } from './loaded-values.ts';
 import type { RevisionList, RevisionLists } from './revision-lists.ts';
@@ -53,17 +53,20 @@ export function planRange(store: Store, request: RangeRequest): RangeAnswer {
   const found = single ?? gather(store, request, at, count);
   const early = selectInIndex(store, found, request);
   const items = early?.items ?? found;
-  const skipsValues = request.keysOnly && early !== undefined;
+  const isBare = (entry: Found): entry is KeyId => request.keysOnly && early !== undefined && typeof entry === 'number';
   // Take the views now, so that a write before `finish` is not visible.
-  const views = items.map((entry) => inMemory(store, entry) ?? (skipsValues ? fromIndex(store, entry) : undefined));
+  const views = items.map((entry) =>
+    isBare(entry) ? encodeRecord(store.keys.records, entry) : inMemory(store, entry),
+  );
   const finish = (values: readonly Uint8Array[]): RangeResult => {
     let next = 0;
-    const all = views.map((view) => view ?? values[next++] ?? EMPTY_BYTES);
+    const all =
+      values.length === 0 ? (views as Uint8Array[]) : views.map((view) => view ?? values[next++] ?? EMPTY_BYTES);
     const { items: kvs, more } =
       early === undefined ? select(all, request, fieldsOf) : { items: all, more: early.more };
     return {
       type: 'ready',
-      kvs: request.keysOnly ? kvs.map(withoutValue) : kvs,
+      kvs: request.keysOnly && !items.every(isBare) ? kvs.map(withoutValue) : kvs,
       more,
       count,
       revision: current as Revision,
@@ -117,22 +120,6 @@ function selectInIndex(
 
 function inMemory(store: Store, entry: Found): Uint8Array | undefined {
   return typeof entry === 'number' ? store.value(entry) : store.input.loaded.get(entry.main, entry.sub);
-}
-
-/** Returns the encoded KeyValue of a key's newest version without its value. The index lacks older versions. */
-function fromIndex({ keys: { records } }: Store, id: Found): Uint8Array | undefined {
-  if (typeof id !== 'number') return undefined;
-  const fields = [
-    records.name(id),
-    records.createRevision(id),
-    records.modRevision(id),
-    records.version(id),
-    EMPTY_BYTES,
-    records.lease(id),
-  ] as const;
-  const bytes = allocateBytes(keyValueSize(...fields));
-  writeKeyValue(bytes, 0, ...fields);
-  return bytes;
 }
 
 /** Returns COMPACTED or FUTURE_REVISION if `revision` is not readable. The compact revision itself is readable. */

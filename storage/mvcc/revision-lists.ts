@@ -1,4 +1,5 @@
 import { Arena, type Block, NO_BLOCK, sizeFor } from './arena.ts';
+import { copyWords } from './key-tree-nodes.ts';
 
 /** Revisions of one key, ascending. */
 export type RevisionList = Block;
@@ -120,7 +121,7 @@ export class RevisionLists {
     const place = this.#placeOf(list, 0);
     const moved = this.#make(capacity);
     this.arena.setWord(moved, LENGTH, length);
-    this.arena.floats(moved).set(this.arena.floats(list).subarray(place, place + 2 * length), this.#placeOf(moved, 0));
+    copyWords(this.arena.words(list), 2 * place, this.arena.words(moved), 2 * this.#placeOf(moved, 0), 4 * length);
     this.drop(list);
     return moved;
   }

@@ -134,7 +134,16 @@ export class Slabs {
     slab.liveBytes -= length;
     this.#liveBytes -= length;
     if (slab.liveBytes === 0 && !this.#isCurrent(slab)) this.#drop(slab);
-    if (this.#usedBytes - this.#liveBytes > this.#reclaimAt) this.#reclaim();
+    if (this.#usedBytes - this.#liveBytes > this.#reclaimAt) this.#reclaim(LIMITS.maxEvacuations);
+  }
+
+  /** Runs work that releases `count` owners. It evacuates only afterwards, so that it copies none of their bytes. */
+  releasing(count: number, work: () => void): void {
+    const reclaimAt = this.#reclaimAt;
+    this.#reclaimAt = Number.POSITIVE_INFINITY;
+    work();
+    this.#reclaimAt = reclaimAt;
+    if (this.#usedBytes - this.#liveBytes > reclaimAt) this.#reclaim(count * LIMITS.maxEvacuations);
   }
 
   /** Drops the oldest slabs until the rest is within the limit. Nothing else removes a live value from the cache. */
@@ -219,9 +228,9 @@ export class Slabs {
     if (slab === this.#current.loaded) this.#current.loaded = undefined;
   }
 
-  #reclaim(): void {
+  #reclaim(maxEvacuations: number): void {
     const tolerated = LIMITS.minSlabBytes + Math.floor(this.#liveBytes * LIMITS.maxDeadShare);
-    for (let i = 0; i < LIMITS.maxEvacuations && this.#usedBytes - this.#liveBytes > tolerated; i++) {
+    for (let i = 0; i < maxEvacuations && this.#usedBytes - this.#liveBytes > tolerated; i++) {
       const victim = this.#emptiest();
       if (victim === undefined) break;
       this.#evacuate(victim);

@@ -237,20 +237,27 @@ export class Write {
     this.#changes = NO_CHANGES;
   }
 
-  /** Deletes a live key. */
-  delete(id: KeyId): void {
+  /** Deletes live keys that follow each other in key order. */
+  delete(ids: readonly KeyId[]): void {
+    const { keys, slabs } = this.#store;
+    const names = ids.map((id) => keys.records.name(id));
+    slabs.releasing(ids.length, () => {
+      for (let i = 0; i < ids.length; i++) this.#addTombstone(names[i] as string, ids[i] as KeyId);
+    });
+    keys.markAllDeleted(names, ids);
+  }
+
+  #addTombstone(key: string, id: KeyId): void {
     const store = this.#store;
     const { keys, changes } = store;
     const { records, lists } = keys;
     const main = this.#main;
     const sub = this.#sub;
-    const key = records.name(id);
     const prevKv = this.#previous(id, key);
     const again = this.#isChanged(id);
     store.link(key, id, 0n);
     store.supersede(id);
     records.setOlder(id, lists.appended(records.older(id), main, sub, true));
-    keys.markDeleted(key, id);
     changes.append(main, sub, 'delete', id);
     if (this.#hasEvents) {
       this.#push(encodeRevisionKey(main, sub, true), encodeTombstone(key, 0));

@@ -167,7 +167,7 @@ export function runDeleteRange(store: Store, write: Write, request: DeleteRangeR
   const ids = liveKeys(store, request.key, request.rangeEnd, 0);
   const prevKvs = request.prevKv && store.isAnswered ? ids.map((id) => store.view(id)) : [];
   write.willDelete(ids.length);
-  for (const id of ids) write.delete(id);
+  write.delete(ids);
   return { header: header(store.readRevision), deleted: ids.length, prevKvs };
 }
 

@@ -209,6 +209,19 @@ test('a member applies a deletion that only a larger one could accept, and cance
   small.check();
 });
 
+test('a large deletion that nobody watches has no events, and a later watcher gets them', TIMEOUT, async () => {
+  const { member, client } = await limitedMember(400 * MIB);
+  await putKeys(client, 'k', 10_100);
+  const startRevision = (await client.deleteRange({ ...ALL, prevKv: false })).header?.revision ?? 0;
+  assert.equal(member.watches.hub.stats.recentBytes, 0);
+  const stream = client.watch();
+  stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: ALL.key, rangeEnd: ALL.rangeEnd, startRevision, prevKv: true });
+  const events = [];
+  while (events.length === 0) events.push(...((await stream.next()) ?? []).flatMap((response) => response.events));
+  assert.equal(events.filter(({ prevKv }) => prevKv?.length).length, 10_100);
+  stream.close();
+});
+
 test('a response that can never fit is rejected before anything is read or written', TIMEOUT, async (t) => {
   const { member, send, isIdle } = await servedMember(t);
   const { revision } = member.machine;

@@ -13,7 +13,7 @@ export function applyLeaseRevoke({ lessor, store, rows }: State, { ID }: LeaseRe
   write.willDelete(lease.keys.length);
   for (const key of lease.keys) {
     const id = store.keys.findLive(key);
-    if (id !== NO_KEY) write.delete(id);
+    if (id !== NO_KEY) write.delete([id]);
   }
   const events = write.end();
   lessor.revoke(ID);

@@ -74,7 +74,7 @@ function copyRevision(state: State, { revision, changes }: CopiedRevision): Effe
     if (isDelete) {
       const id = store.keys.findLive(key);
       if (id === NO_KEY) fits = false;
-      else write.delete(id);
+      else write.delete([id]);
     } else {
       if (lease !== 0n && !lessor.has(lease)) setLease(state, lease, PROVISIONAL_TTL_SECONDS);
       write.put(key, value, lease);

@@ -26,6 +26,18 @@ class Both {
     const id = this.model.get(name);
     if (id === undefined) return;
     this.tree.delete(name, id);
+    this.#forget(name, id);
+  }
+
+  /** Deletes `count` keys from the one at `rank` on. */
+  deleteRun(rank: number, count: number): void {
+    const run = [...this.model].sort(([a], [b]) => (a < b ? -1 : 1)).slice(rank, rank + count);
+    const [first] = run;
+    if (first !== undefined) this.tree.delete(...first, run.length);
+    for (const [name, id] of run) this.#forget(name, id);
+  }
+
+  #forget(name: string, id: KeyId): void {
     this.model.delete(name);
     this.records.drop(id);
     // Overwrites the name in the freed memory, so that a later comparison with it fails.
@@ -101,6 +113,18 @@ for (const { name, order } of orders) {
     both.assertSame(['', 'k', 'z']);
     both.add('again');
     both.assertSame(['', 'again', 'z']);
+  });
+
+  test(`deletes runs of keys, ${name}`, () => {
+    const both = new Both();
+    const random = new Prng(3);
+    for (let n = 0; n < 9000; n++) both.add(nameOf(order(n)));
+    both.deleteRun(0, 64);
+    while (both.tree.size > 0) {
+      const rank = random.pick([0, random.between(0, both.tree.size), Math.max(0, both.tree.size - 70)]);
+      both.deleteRun(rank, random.pick([2, 64, 130, 1500]));
+      both.assertSame(['', nameOf(77)]);
+    }
   });
 
   test(`sustains many inserts and deletes, ${name}`, () => {

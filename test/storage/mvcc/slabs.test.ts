@@ -83,6 +83,21 @@ test('nothing is kept when all values are removed', () => {
   assert.ok(slabs.usedBytes <= MVCC_LIMITS.maxSlabBytes);
 });
 
+test('the release of many values evacuates only the others, and only at its end', () => {
+  const { slabs, place } = begin();
+  const owners = Array.from({ length: 20_000 }, (_, i) => place(200, i % 251));
+  const released = owners.filter((owner) => owner % 10 !== 0);
+  const before = slabs.view(0).buffer;
+  slabs.releasing(released.length, () => {
+    for (const owner of released) slabs.release(owner);
+    assert.equal(slabs.view(0).buffer, before);
+  });
+  slabs.check();
+  assert.equal(slabs.liveBytes, 400_000);
+  assert.ok(slabs.usedBytes < 1_000_000, `${slabs.usedBytes} used`);
+  for (let owner = 0; owner < owners.length; owner += 10) assertFilled(slabs.view(owner), 200, owner % 251);
+});
+
 test('a large value has its own slab, which is freed with it', () => {
   const { slabs, place } = begin();
   const owner = place(5_000_000, 1);
