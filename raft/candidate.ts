@@ -41,8 +41,13 @@ function startPreVote(core: Core): void {
   core.enterTerm(core.term);
   core.role = 'pre-candidate';
   core.setLeader(NO_MEMBER);
-  for (const to of otherVoters(core)) requestPreVote(core, to);
+  requestPreVotes(core);
   recordVote(core, core.id, true);
+}
+
+/** Asks the voters that have not responded to the current pre-vote. */
+export function requestPreVotes(core: Core): void {
+  for (const to of otherVoters(core)) if (!core.votes.has(to)) requestPreVote(core, to);
 }
 
 /** Asks a voter whether it would vote for this member in the next term. */

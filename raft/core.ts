@@ -1,6 +1,7 @@
 import type { Index, MemberId, Term } from '../base/brand.ts';
 import { NO_MEMBER } from '../base/brand.ts';
 import { Prng } from '../base/prng.ts';
+import { LeaderTimeout } from './leader-timeout.ts';
 import { RaftLog } from './log.ts';
 import type { Configuration } from './membership.ts';
 import { configurationOf, isVoter } from './membership.ts';
@@ -43,6 +44,7 @@ export class Core {
   readonly outbox = new Outbox();
   readonly reads = new ReadRounds();
   readonly forwardedReads: ForwardedReads;
+  readonly leaderTimeout: LeaderTimeout;
   readonly #prng: Prng;
 
   term: Term;
@@ -57,10 +59,13 @@ export class Core {
   receiver: SnapshotReceiver | undefined;
   /** Set only while `leader` is NO_MEMBER. */
   leaderLoss: LeaderLoss | undefined;
+  /** Whether the current pre-vote is the first since the leader timed out. */
+  isFirstPreVote = false;
 
   /** Ticks since the last message from the leader or, on the leader, since the last quorum check. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
+  /** The random timeout of a member that has no leader, or uses no pre-votes. */
   electionTimeout = 0;
 
   constructor(options: RaftOptions, state: RaftState) {
@@ -72,6 +77,7 @@ export class Core {
     this.vote = hardState.vote;
     this.configuration = configurationOf(state.conf ?? snapshot.conf);
     this.forwardedReads = new ForwardedReads(options.electionTicks);
+    this.leaderTimeout = new LeaderTimeout(options);
     // Mix in the id: members often share a seed, but their election timeouts must differ.
     this.#prng = new Prng((options.seed ^ Number(BigInt.asUintN(32, options.id * 0x9e3779b1n))) >>> 0);
     this.resetTimers();
@@ -111,7 +117,9 @@ export class Core {
    * Reports whether the leader was heard from so recently that an election would only disrupt it (Raft thesis §6.4.1).
    */
   hasLeaderLease(): boolean {
-    return this.options.checkQuorum && this.leader !== NO_MEMBER && this.electionElapsed < this.options.electionTicks;
+    const { checkQuorum, preVote, electionTicks } = this.options;
+    const leaseTicks = preVote ? this.leaderTimeout.ticks : electionTicks;
+    return checkQuorum && this.leader !== NO_MEMBER && this.electionElapsed < leaseTicks;
   }
 
   becomeFollower(term: Term, leader: MemberId): void {
@@ -129,6 +137,7 @@ export class Core {
       this.leaderLoss = undefined;
     }
     this.votes.clear();
+    this.isFirstPreVote = false;
     this.resetTimers();
     if (this.leadership === undefined) return;
     this.leadership = undefined;

@@ -4,7 +4,7 @@ import { onVoteResponse } from './candidate.ts';
 import type { Core } from './core.ts';
 import { answerStaleLeader, onAppend, onHeartbeat, onSnapshotChunk, onTimeoutNow, onVoteRequest } from './follower.ts';
 import { appendProposals, startTransfer, stepLeader } from './leader.ts';
-import { outranksRival, replaceLaggingCandidate } from './leader-loss.ts';
+import { outranksRival } from './leader-loss.ts';
 import type { Message } from './types.ts';
 
 type Request = Extract<Message, { type: 'propose' | 'read-index' | 'transfer-leader' }>;
@@ -13,6 +13,7 @@ type InTerm = Exclude<Message, Request>;
 /** Processes one message: handles its term first, then dispatches on its type. */
 export function step(core: Core, message: Message): void {
   if (message.to !== core.id) return;
+  core.leaderTimeout.heard(message.from);
   if (message.type === 'propose' || message.type === 'read-index' || message.type === 'transfer-leader') {
     stepRequest(core, message); // these requests are valid in any term
     return;
@@ -73,9 +74,7 @@ function stepStale(core: Core, message: InTerm): void {
 function stepInTerm(core: Core, message: InTerm): void {
   switch (message.type) {
     case 'pre-vote':
-      if (outranksRival(core, message)) return;
-      onVoteRequest(core, message);
-      replaceLaggingCandidate(core, message);
+      if (!outranksRival(core, message)) onVoteRequest(core, message);
       return;
     case 'vote':
       onVoteRequest(core, message);

@@ -86,6 +86,7 @@ export function answerStaleLeader(core: Core, to: MemberId): void {
 
 function heardLeader(core: Core, leader: MemberId): void {
   if (core.role !== 'follower') core.becomeFollower(core.term, leader);
+  if (core.leader === leader) core.leaderTimeout.recordGap(core.electionElapsed);
   core.electionElapsed = 0;
   core.setLeader(leader);
 }

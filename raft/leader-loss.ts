@@ -1,12 +1,12 @@
 /**
- * Fast failover. A follower that has evidence that the leader's process is gone does not wait for its election timeout:
- * it forgets the leader, which ends its leader lease, and starts a pre-vote. Only members with the same evidence grant
- * that pre-vote, so a quorum must have lost the leader at nearly the same time, and one broken link deposes nobody.
- * Safety never depends on the evidence: the election follows the usual rules.
+ * Failover. A follower gives its leader up when it times out, or at once on evidence that its process is gone. It
+ * forgets the leader, which ends its leader lease, and starts a pre-vote. Only members that have given the leader up too
+ * grant it, so one broken link deposes nobody. Followers do so at nearly the same time, and their rank decides between
+ * them. Safety depends on none of this: the election follows the usual rules.
  */
 import type { MemberId } from '../base/brand.ts';
 import { NO_MEMBER } from '../base/brand.ts';
-import { campaign, requestPreVote } from './candidate.ts';
+import { campaign, requestPreVote, requestPreVotes } from './candidate.ts';
 import type { Core } from './core.ts';
 import { LEADER_LOSS_HEARTBEATS } from './limits.ts';
 import type { Message } from './types.ts';
@@ -21,11 +21,28 @@ export function onMemberGone(core: Core, member: MemberId): void {
   campaign(core, { transfer: false });
 }
 
+/** Advances the time of a member that does not lead, and campaigns when it is due. */
+export function tickElection(core: Core): void {
+  tickLeaderLoss(core);
+  core.electionElapsed++;
+  if (core.leader !== NO_MEMBER && core.options.preVote) {
+    if (core.electionElapsed >= core.leaderTimeout.ticks) onLeaderTimeout(core);
+  } else if (core.electionElapsed >= core.electionTimeout) campaign(core, { transfer: false });
+  // A voter ignores the request while its lease lasts, and may not campaign itself when that ends.
+  else if (core.isFirstPreVote) requestPreVotes(core);
+}
+
+function onLeaderTimeout(core: Core): void {
+  core.leaderTimeout.suspect(core.leader, core.electionElapsed);
+  campaign(core, { transfer: false });
+  core.isFirstPreVote = core.role === 'pre-candidate';
+}
+
 /**
  * Expires the evidence. The member then follows the leader again and restores its lease, so that links which fail one
  * after the other do not add up to a quorum.
  */
-export function tickLeaderLoss(core: Core): void {
+function tickLeaderLoss(core: Core): void {
   const loss = core.leaderLoss;
   if (loss === undefined) return;
   if (++loss.ticks < LEADER_LOSS_HEARTBEATS * core.options.heartbeatTicks) return;
@@ -34,12 +51,13 @@ export function tickLeaderLoss(core: Core): void {
 }
 
 /**
- * Decides between two members that lost the leader at the same moment, which would otherwise split the vote. The more
- * complete log wins, then the lower id. Returns true if this member wins, in which case the request must not be
- * granted; if it loses, it ends its own campaign.
+ * Decides between two members that have just lost the leader, which would otherwise split the vote. The more complete
+ * log wins, then the lower id. Returns true if this member wins, in which case the request must not be granted; if it
+ * loses, it ends its own campaign. Later campaigns have no ranks, so a member that cannot win blocks no other for long.
  */
 export function outranksRival(core: Core, rival: VoteRequest): boolean {
-  if (core.leaderLoss === undefined || core.role !== 'pre-candidate' || rival.term <= core.term) return false;
+  const hasJustLostLeader = core.leaderLoss !== undefined || core.isFirstPreVote;
+  if (!hasJustLostLeader || core.role !== 'pre-candidate' || rival.term <= core.term) return false;
   const { log } = core;
   const isTie = rival.lastTerm === log.lastTerm && rival.lastIndex === log.lastIndex;
   if (isTie ? rival.from < core.id : log.isUpToDate(rival.lastIndex, rival.lastTerm)) {
@@ -47,17 +65,7 @@ export function outranksRival(core: Core, rival: VoteRequest): boolean {
     core.leaderLoss = undefined; // the lease must not return before the rival's vote request, which waits for its disk
     return false;
   }
-  // The rival ignored the first request if it arrived before the rival's own evidence.
+  // The rival ignored the first request if it arrived before the rival lost the leader.
   requestPreVote(core, rival.from);
   return true;
-}
-
-/**
- * Campaigns in place of a pre-candidate whose log is too short to win, if this member's leader lease has expired too.
- * Under load one follower is usually behind, so otherwise only the other one's timeout would count.
- */
-export function replaceLaggingCandidate(core: Core, rival: VoteRequest): void {
-  const hasExpiredLease = core.options.checkQuorum && core.leader !== NO_MEMBER && !core.hasLeaderLease();
-  if (hasExpiredLease && rival.term > core.term && !core.log.isUpToDate(rival.lastIndex, rival.lastTerm))
-    campaign(core, { transfer: false });
 }

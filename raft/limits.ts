@@ -28,6 +28,12 @@ export const RAFT_DEFAULTS = {
  */
 export const LEADER_LOSS_HEARTBEATS = 2;
 
+/** A follower waits for its leader this many times as long as the longest recent delay of a heartbeat. */
+export const DELAY_FACTOR = 5;
+
+/** A delay is remembered for this many election timeouts at least, and for twice as many at most. */
+export const DELAY_MEMORY_TIMEOUTS = 600;
+
 /** Overhead that is added to an entry's data length in every byte limit. */
 export const ENTRY_OVERHEAD_BYTES = 24;
 

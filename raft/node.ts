@@ -15,7 +15,7 @@ import {
   stepDown,
   tickLeader,
 } from './leader.ts';
-import { onMemberGone, tickLeaderLoss } from './leader-loss.ts';
+import { onMemberGone, tickElection } from './leader-loss.ts';
 import { assertOptions, MAX_APPLYING_BYTES, MAX_COMMITTED_BYTES_PER_READY } from './limits.ts';
 import { changeConfiguration, confStateOf } from './membership.ts';
 import { holdsBackReads, hurryReads, raceForReads } from './reading.ts';
@@ -110,15 +110,9 @@ class Node implements RaftNode {
   tick(): void {
     const core = this.#touched;
     core.outbox.readsDropped.push(...core.forwardedReads.tick());
-    if (core.leadership !== undefined) {
-      tickLeader(core, core.leadership);
-      return;
-    }
-    tickLeaderLoss(core);
-    core.electionElapsed++;
-    if (core.electionElapsed < core.electionTimeout || !core.isPromotable()) return;
-    core.electionElapsed = 0;
-    campaign(core, { transfer: false });
+    core.leaderTimeout.tick();
+    if (core.leadership === undefined) tickElection(core);
+    else tickLeader(core, core.leadership);
   }
 
   step(message: Message): void {

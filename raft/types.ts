@@ -222,7 +222,7 @@ export interface RaftStatus {
 
 export interface RaftOptions {
   readonly id: MemberId;
-  /** Ticks without a leader before campaigning; each timeout is drawn from [electionTicks, 2 x electionTicks). */
+  /** Ticks without a leader before campaigning. Each timeout is in [electionTicks, 2 x electionTicks). */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
