@@ -17,6 +17,7 @@ import { EXIT } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { terminalUser } from '../../io/node/terminal.ts';
 import type { Report } from '../../server/backup/reports.ts';
+import type { planForArchive } from '../../server/master/recovery/prepare.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { drillCommand } from './backup-drill.ts';
@@ -42,6 +43,8 @@ interface Subcommand {
 const options = () => import('../../config/backup-command-options.ts');
 const deletions = () => import('../../server/backup/deletions.ts');
 const reports = () => import('../../server/backup/reports.ts');
+const planStart: typeof planForArchive = async (...args) =>
+  (await import('../../server/master/recovery/prepare.ts')).planForArchive(...args);
 
 const SUBCOMMANDS: readonly Subcommand[] = [
   {
@@ -66,7 +69,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     flags: BACKUP_RESTORE_FLAGS,
     async run(archive, given) {
       const settings = (await options()).backupRestoreSettings(given, Date.now());
-      return (await import('../../server/backup/restore.ts')).restoreReport(archive, settings, await localHost());
+      const { restoreReport } = await import('../../server/backup/restore.ts');
+      return restoreReport(archive, { ...settings, planStart }, await localHost());
     },
   },
   {

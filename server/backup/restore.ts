@@ -19,13 +19,13 @@ import { requireConsent } from '../../config/consent.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { indexValues } from '../../history/archive/current-values.ts';
+import { restoreIo } from '../../history/archive/member-io.ts';
 import { NOT_A_STORE } from '../../history/recording/format.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { packedStore } from '../../storage/backend/packed.ts';
-import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { progressOf, whileWaiting } from '../archive/progress.ts';
 import { restoreConfig } from '../archive/snapshot-restore.ts';
@@ -36,7 +36,7 @@ import { describeDeparture, findLastDeparture } from '../master/backup/departure
 import { findRunningElsewhere, MASTERS_QUIET_MS } from '../master/recovery/archive-checks.ts';
 import { describePlan, type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
 import { describeTrial, rejectStart } from '../master/recovery/losses.ts';
-import { planForArchive } from '../master/recovery/prepare.ts';
+import type { planForArchive } from '../master/recovery/prepare.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
 import { pointData, type Report } from './reports.ts';
@@ -47,12 +47,14 @@ type Fill = (backend: Backend) => Promise<Restored>;
 interface RestoreRequest extends BackupRestoreSettings {
   /** Called when the data is loaded, before it takes effect. */
   readonly onLoaded?: () => Promise<unknown>;
+  /** Plans a master's first start, for the report. The caller provides it, because it loads all of Kubernetes' kinds. */
+  readonly planStart?: typeof planForArchive;
 }
 
 /** Runs `keelson backup restore`. A failure leaves no data behind. Errors: ArchiveError, UsageError, DiskError. */
 export async function restoreReport(archive: Archive, settings: RestoreRequest, host: Host): Promise<Report> {
   const { warn } = host;
-  const { target, snapshotFile } = settings;
+  const { target, snapshotFile, planStart } = settings;
   const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline), host);
   const { timeline } = plan.listing;
   if (isRecorded(timeline)) throw new UsageError(NOT_A_STORE);
@@ -86,8 +88,8 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
       };
       const restored = await restoreInto(plan, base, options);
       if (settings.startsMaster !== true) await confirm();
-      if (isMaster && settings.startsMaster !== true)
-        start = await previewStart(backend, restored, { host, archive, timeline, files });
+      if (isMaster && planStart !== undefined)
+        start = await previewStart(backend, restored, { host, archive, timeline, files, planStart });
       await settings.onLoaded?.();
       // Before the data takes effect, so that no server starts on it and creates another CA.
       if (certDir !== undefined) await writeCertificates(files, certDir, host.disk);
@@ -132,11 +134,14 @@ export async function restoreReport(archive: Archive, settings: RestoreRequest, 
 async function previewStart(
   backend: Backend,
   { point: { revision } }: Restored,
-  source: Omit<Parameters<typeof planForArchive>[1], 'scratch'>,
+  {
+    planStart,
+    ...source
+  }: Omit<Parameters<typeof planForArchive>[1], 'scratch'> & { planStart: typeof planForArchive },
 ): Promise<PlanSummary | undefined> {
   try {
     const store = { ...(await indexValues(backend)), revision };
-    const plan = await source.host.withScratch((scratch) => planForArchive(store, { ...source, scratch }));
+    const plan = await source.host.withScratch((scratch) => planStart(store, { ...source, scratch }));
     return plan && summarizePlan(plan);
   } catch (error) {
     return void source.host.warn(`cannot show the plan of the first start: ${messageOf(error)}`);
@@ -226,7 +231,7 @@ async function toFile(path: string, fill: Fill): Promise<Restored> {
   if (!existsSync(dirname(path))) throw new UsageError(`--snapshot-file: ${dirname(path)} does not exist`);
   const scratch = await mkdtemp(`${path}.part-`);
   try {
-    const backend = await packedStore(rocksStore(nodeDisk), () => undefined).open(join(scratch, 'backend'));
+    const backend = await packedStore(restoreIo().backends, () => undefined).open(join(scratch, 'backend'));
     try {
       const restored = await fill(backend);
       await writeSnapshot(backend, join(scratch, 'snapshot'));

@@ -21,6 +21,7 @@ import { rebuildMaster, removeMaster } from '../../../server/master/membership/c
 import { createFor, deleteFor } from '../../../server/master/membership/token-commands.ts';
 import { describePlan, type Outcome } from '../../../server/master/recovery/describe.ts';
 import { resumeControllers } from '../../../server/master/recovery/pause.ts';
+import { planForArchive } from '../../../server/master/recovery/prepare.ts';
 import { recoverMaster } from '../../../server/master/recovery/recover.ts';
 import { restoreMasterSnapshot } from '../../../server/master/recovery/restore-snapshot.ts';
 import { resumeMaster } from '../../../server/master/recovery/resume.ts';
@@ -147,6 +148,7 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
       snapshotFile: undefined,
       certDir: undefined,
       allowsDataLoss: allowsDataLoss(flag),
+      planStart: planForArchive,
     };
     return report(invoked, (archive) =>
       restoreReport(archive, { ...to, target: { type: 'latest' }, timeline: Number(flag('timeline')) }, machine),
