@@ -14,6 +14,8 @@ import {
   unseal,
   unsealChunk,
   unsealPlaced,
+  type VerifiedChunk,
+  verified,
 } from './format/envelope.ts';
 import type { ArchiveKey } from './format/keys.ts';
 import {
@@ -230,10 +232,19 @@ export class Archive {
     return this.store.put(name, flat(sealed(newSecret(this.#options.keys[0], this.#options.random))));
   }
 
-  /** Yields the verified chunks of an object. `content` is its stored form, if the caller downloads it. */
-  async *read(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
+  /** Yields the verified chunks of an object. */
+  async *read(timeline: Timeline, name: string): AsyncGenerator<Buffer, void> {
+    for await (const { expand } of this.verify(timeline, name, this.store.get(name))) yield await expand();
+  }
+
+  /** Like `read`, for a caller that downloads the object and decompresses its chunks. */
+  async *verify(
+    timeline: Timeline,
+    name: string,
+    stored: AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<VerifiedChunk, void> {
     if (timeline.id === '') throw new ArchiveError('DAMAGED', `timeline ${timeline.number}: ${timeline.fault}`);
-    yield* unseal({ name, owner: timeline.id }, content ?? this.store.get(name), this.#options);
+    yield* verified({ name, owner: timeline.id }, stored, this.#options);
   }
 
   /** Like `read`, with the places that `readChunk` takes. */
@@ -245,8 +256,8 @@ export class Archive {
     return unsealChunk({ name, owner: id }, { place, get: (range) => this.store.get(name, range) }, this.#options);
   }
 
-  readAll(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): Promise<readonly Buffer[]> {
-    return collect(this.read(timeline, name, content));
+  readAll(timeline: Timeline, name: string): Promise<readonly Buffer[]> {
+    return collect(this.read(timeline, name));
   }
 
   /** Reads an object to its end. */

@@ -70,6 +70,8 @@ export const ARCHIVE_LIMITS = {
   /** Segments that a replay downloads ahead, and their total size. */
   prefetchSegments: 16,
   prefetchBytes: 32 * MIB,
+  /** Chunks that a replay decompresses ahead. */
+  chunksAhead: 2,
   /** The bases before its target that a restore considers, in case the nearest are damaged. */
   basesTried: 3,
   parallelDeletes: 16,

@@ -21,9 +21,11 @@ export async function launch(given: readonly string[], script = 'keelson'): Prom
   const name = PROGRAM_OF_LINK.get(calledAs) ?? programFor(args[0]);
   // Node's modules come compiled for V8's default flags. Under other flags, they are compiled again when they are loaded.
   clearHeapFlag();
-  if (name === 'member-program') loadBuiltIns();
   // A restore, like a member, passes many buffers through a small heap.
-  if (name === 'member-program' || args[0] === 'backup') setCollector();
+  if (name === 'member-program' || args[0] === 'backup' || args[0] === 'snapshot') {
+    loadBuiltIns();
+    setCollector();
+  }
   const program = openBundle(name, { args }) ?? (await MODULES[name]());
   const code = await program.main(args, calledAs);
   if (calledAs !== 'etcd' && !SERVERS.includes(args[0] ?? '')) await flushOutput();
@@ -60,7 +62,7 @@ const MODULES: Readonly<Record<ProgramName, () => Promise<Program>>> = {
   program: () => import('./program.ts'),
 };
 
-/** Loads the slowest of the Node modules that a member needs. */
+/** Loads the slowest of the Node modules that a member or a restore needs. */
 function loadBuiltIns(): void {
   const require = createRequire(import.meta.url);
   for (const name of ['crypto', 'https', 'zlib', 'dns/promises', 'child_process']) require(`node:${name}`);

@@ -107,14 +107,30 @@ export async function* unsealPlaced(
   stored: AsyncIterable<Uint8Array>,
   opening: Opening,
 ): AsyncGenerator<PlacedChunk, void> {
+  for await (const { expand, place } of verified(address, stored, opening)) yield { content: await expand(), place };
+}
+
+/** A verified chunk, which may still be compressed. */
+export interface VerifiedChunk {
+  readonly place: ChunkPlace;
+  /** Returns the content. Errors: ArchiveError DAMAGED. */
+  expand(): Promise<Buffer>;
+}
+
+/** Like `unsealPlaced`, but leaves the decompression to the caller. */
+export async function* verified(
+  address: Expected,
+  stored: AsyncIterable<Uint8Array>,
+  opening: Opening,
+): AsyncGenerator<VerifiedChunk, void> {
   const reader = new ByteReader(address.name, stored);
   try {
     const next = chunkOpener(address, await reader.take(HEADER_BYTES), opening);
     for (let number = 0; ; number++) {
       const start = reader.offset - CHECKSUM_BYTES;
-      const content = await next(reader);
-      if (content === undefined) break;
-      yield { content, place: { number, start, end: reader.offset } };
+      const expand = await next(reader);
+      if (expand === undefined) break;
+      yield { expand, place: { number, start, end: reader.offset } };
     }
     if (await reader.has(1))
       throw new ArchiveError('DAMAGED', `${address.name} is corrupted: it has data after its end`);
@@ -134,22 +150,22 @@ export async function unsealChunk(
   try {
     const [header, checksum] = await Promise.all([head.take(HEADER_BYTES), body.take(CHECKSUM_BYTES)]);
     const after = { chunks: place.number, checksum: checksum.readUInt32LE() };
-    const content = await chunkOpener(address, header, { ...opening, after })(body);
+    const expand = await chunkOpener(address, header, { ...opening, after })(body);
     // A response that is read to its end leaves its connection open.
     await Promise.all([head.has(1), body.has(1)]);
-    if (content === undefined) throw new ArchiveError('DAMAGED', `${address.name} has no chunk ${place.number}`);
-    return content;
+    if (expand === undefined) throw new ArchiveError('DAMAGED', `${address.name} has no chunk ${place.number}`);
+    return await expand();
   } finally {
     await Promise.all([head.close(), body.close()]);
   }
 }
 
-/** Returns the function that reads the next chunk, which is undefined at the end of the object. */
+/** Returns the function that reads and verifies the next chunk, which is undefined at the end of the object. */
 function chunkOpener(
   address: Expected,
   header: Buffer,
   { keys, codec, after }: Opening & { readonly after?: Progress },
-): (reader: ByteReader) => Promise<Buffer | undefined> {
+): (reader: ByteReader) => Promise<VerifiedChunk['expand'] | undefined> {
   const { name } = address;
   const protection = protectionOf(header, { name, key: checkHeader(header, address, keys), after });
   const isCompressed = header.readUInt16LE(AT.version) > UNCOMPRESSED_FORMAT;
@@ -162,10 +178,11 @@ function chunkOpener(
       sizeBytes > ARCHIVE_LIMITS.maxChunkBytes
         ? undefined
         : protection.open(prefix, await reader.take(sizeBytes), await reader.take(protection.tagBytes));
-    const chunk = body && isCompressed && !isLast ? await codec.decompress(body).catch(() => undefined) : body;
-    if (chunk === undefined)
+    const reject = (): never => {
       throw new ArchiveError('DAMAGED', `${name} is corrupted or was renamed: the chunk at byte ${at} is invalid`);
-    return isLast ? undefined : chunk;
+    };
+    if (body === undefined) return reject();
+    return isLast ? undefined : async () => (isCompressed ? codec.decompress(body).catch(reject) : body);
   };
 }
 

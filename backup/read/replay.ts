@@ -16,6 +16,7 @@ import { type Archive, collect, type Timeline } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
 import { byFirst } from '../chains.ts';
 import { entryEnd, isCommand, readCommand, readMark, readWrites } from '../format/entries.ts';
+import type { VerifiedChunk } from '../format/envelope.ts';
 import { type Base, pointText, type Segment } from '../format/names.ts';
 import { decodeRecord, decodeRows, isSameState, MARK_FIELDS, type Mark, markOf } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
@@ -87,7 +88,7 @@ export class Replay {
     const state = new RowState(backend);
     let mark: Mark | undefined;
     try {
-      for await (const chunk of archive.read(timeline, name, count(archive.store.get(name), onBytes))) {
+      for await (const chunk of expanded(archive.verify(timeline, name, count(archive.store.get(name), onBytes)))) {
         if (mark === undefined) mark = decodeRecord(name, chunk, MARK_FIELDS);
         else state.add(decodeRows(name, chunk));
         await state.drain();
@@ -112,8 +113,12 @@ export class Replay {
       for await (const { segment, stored } of this.#download(segments)) {
         if (segment.first > this.mark.index + 1) return false;
         try {
-          const chunks = await archive.readAll(timeline, segment.name, count(await stored, onBytes));
-          if (await this.#applySegment(segment, chunks, stop)) return true;
+          // A damaged segment adds no entry, so all of it is verified first.
+          const [record, ...chunks] = await collect(
+            archive.verify(timeline, segment.name, count(await stored, onBytes)),
+          );
+          await record?.expand();
+          if (await this.#applySegment(segment, expanded(chunks), stop)) return true;
         } catch (error) {
           if (!isDamage(error)) throw error;
           this.damage.push(error);
@@ -161,9 +166,9 @@ export class Replay {
     yield* ahead;
   }
 
-  async #applySegment({ name }: Segment, [, ...chunks]: readonly Buffer[], stop: Stop): Promise<boolean> {
+  async #applySegment({ name }: Segment, chunks: AsyncIterable<Buffer>, stop: Stop): Promise<boolean> {
     const { hashesAll = false } = this.#options;
-    for (const chunk of chunks) {
+    for await (const chunk of chunks) {
       let isLinked = false;
       for (let at = 0; at < chunk.length; at = entryEnd(chunk, at)) {
         const next = readMark(chunk, at);
@@ -234,6 +239,16 @@ export class Replay {
       return value;
     });
   }
+}
+
+/** Yields the content of chunks, while the next few are decompressed on other threads. */
+async function* expanded(chunks: AsyncIterable<VerifiedChunk> | Iterable<VerifiedChunk>): AsyncGenerator<Buffer, void> {
+  const ahead: Promise<Buffer>[] = [];
+  for await (const { expand } of chunks) {
+    ahead.push(started(expand()));
+    if (ahead.length > ARCHIVE_LIMITS.chunksAhead) yield* ahead.splice(0, 1);
+  }
+  yield* ahead;
 }
 
 async function* count(pieces: Pieces, onBytes: ReplayOptions['onBytes']): AsyncGenerator<Uint8Array, void> {

@@ -26,7 +26,9 @@ const FIRST_CHECKSUM = crc32(Uint8Array.of(PREFIX_OF[PACKED_SPACE]));
 /** Packs `rows`, which must be in key order. A pack holds about BACKEND_LIMITS.packBytes at most, or one larger row. */
 export function packed(rows: readonly BackendRow[]): readonly PackPut[] {
   const packs: PackPut[] = [];
-  for (let first = 0; first < rows.length; ) {
+  // The packs share one allocation, because they are written together.
+  const memory = allocateBytes(rows.reduce((sum, row) => sum + sizeInPack(row) + CHECKSUM_BYTES, 0));
+  for (let first = 0, at = 0; first < rows.length; ) {
     let sizeBytes = sizeInPack(rows[first] as BackendRow);
     let end = first + 1;
     for (; end < rows.length; end++) {
@@ -34,7 +36,7 @@ export function packed(rows: readonly BackendRow[]): readonly PackPut[] {
       if (sizeBytes + more > BACKEND_LIMITS.packBytes) break;
       sizeBytes += more;
     }
-    packs.push(packOf(rows, first, end, sizeBytes));
+    packs.push(packOf(rows.slice(first, end), memory.subarray(at, (at += sizeBytes + CHECKSUM_BYTES))));
     first = end;
   }
   return packs;
@@ -44,12 +46,10 @@ function sizeInPack({ key, value }: BackendRow): number {
   return ROW_HEAD_BYTES + key.length + value.length;
 }
 
-/** Returns the pack of rows[first, end), whose packed size is `sizeBytes`. */
-function packOf(rows: readonly BackendRow[], first: number, end: number, sizeBytes: number): PackPut {
-  const bytes = allocateBytes(sizeBytes + CHECKSUM_BYTES);
+/** Returns the pack of `rows`, which fill `bytes` exactly. */
+function packOf(rows: readonly BackendRow[], bytes: Uint8Array): PackPut {
   let at = 0;
-  for (let i = first; i < end; i++) {
-    const { key, value } = rows[i] as BackendRow;
+  for (const { key, value } of rows) {
     assert(key.length <= MAX_KEY_BYTES, 'the key length of a packed row must fit in two bytes');
     bytes[at] = key.length;
     bytes[at + 1] = key.length >>> 8;
@@ -60,9 +60,9 @@ function packOf(rows: readonly BackendRow[], first: number, end: number, sizeByt
     bytes.set(value, at);
     at += value.length;
   }
-  const { key } = rows[end - 1] as BackendRow;
+  const { key } = rows.at(-1) as BackendRow;
   writeUint32(bytes, at, checksumOf(key, bytes.subarray(0, at)));
-  return { op: 'put', space: PACKED_SPACE, key, value: bytes, rows: rows.slice(first, end) };
+  return { op: 'put', space: PACKED_SPACE, key, value: bytes, rows };
 }
 
 /** Returns the rows of a pack as views of its bytes, or undefined if it is damaged or belongs to another key. */

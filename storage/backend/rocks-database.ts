@@ -17,6 +17,8 @@ export interface RocksOptions {
   readonly leastThreadedBytes?: number;
   /** Called the first time that a database cannot be frozen for another thread. It is then read on the calling one. */
   readonly onUnthreaded?: (reason: string) => void;
+  /** Called with the size of each batch, once the database has it. */
+  readonly onWritten?: (sizeBytes: number) => void;
   /** Opens a checkpoint: only for reading, and with the fewest descriptors that RocksDB allows. */
   readonly isCheckpoint?: boolean;
 }

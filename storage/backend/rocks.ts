@@ -86,7 +86,7 @@ class RocksBackend implements Backend {
     this.#leastThreadedBytes = options.leastThreadedBytes ?? BACKEND_LIMITS.leastThreadedBytes;
     const create = (target: string): Promise<void> => this.#call(() => open.revisions.createCheckpoint(target));
     this.#checkpoints = new Checkpoints({ disk, path, options, create, onRemoved: () => this.#onViewClosed() });
-    this.#queue = new WriteQueue(path, (writes, sync) => this.#commit(writes, sync));
+    this.#queue = new WriteQueue(path, (writes, sync) => this.#commit(writes, sync), options.onWritten);
     this.#lookups = new LookupQueue(async (wanted) => open.revisions.getManyBinary(wanted));
     const isCompacting = (): boolean => this.#property('num-running-compactions') > 0;
     this.#earlySync = new EarlySync({ disk, directory: path, isCompacting });

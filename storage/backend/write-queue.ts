@@ -26,13 +26,15 @@ export type CommitBatch = (writes: readonly (readonly BackendOp[])[], sync: bool
 export class WriteQueue {
   readonly #path: string;
   readonly #commit: CommitBatch;
+  readonly #onWritten: ((sizeBytes: number) => void) | undefined;
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
   #running: Promise<void> | undefined;
   #failure: DiskError | undefined;
   #closed = false;
 
-  constructor(path: string, commit: CommitBatch) {
+  constructor(path: string, commit: CommitBatch, onWritten?: (sizeBytes: number) => void) {
+    this.#onWritten = onWritten;
     this.#path = path;
     this.#commit = commit;
   }
@@ -70,6 +72,7 @@ export class WriteQueue {
           batch.some((write) => write.sync),
         );
         for (const write of batch) write.resolve();
+        this.#onWritten?.(batch.reduce((sum, write) => sum + write.sizeBytes, 0));
       } catch (error) {
         const failure = error instanceof DiskError ? error : new DiskError('IO', this.#path, String(error));
         this.#failure ??= failure;

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../../etcd-client/message-reader.ts';
-import { collectBuffers } from '../../../io/node/memory.ts';
+import { bufferMeter, collectBuffers } from '../../../io/node/memory.ts';
 import { LINK_LIMITS } from './limits.ts';
 
 const ID_BYTES = 6;
@@ -21,8 +21,9 @@ export class FrameSocket {
   readonly #socket: Duplex;
   readonly #queue: Frame[] = [];
   readonly #bulk: Frame[] = [];
+  /** Both processes copy the bytes that pass the link into several short-lived buffers. */
+  readonly #countTraffic = bufferMeter(LINK_LIMITS.collectedBytes, collectBuffers);
   #isWriting = false;
-  #uncollectedBytes = 0;
 
   constructor(socket: Duplex, onFrame: (type: number, id: number, payload: Uint8Array) => void) {
     this.#socket = socket;
@@ -67,17 +68,6 @@ export class FrameSocket {
     this.#socket.write(Buffer.concat(pieces, sizeBytes), this.#flush);
     this.#countTraffic(sizeBytes);
   };
-
-  /**
-   * Counts the bytes that pass the link, and collects garbage after every `collectedBytes`. Both processes copy those
-   * bytes into several short-lived buffers.
-   */
-  #countTraffic(sizeBytes: number): void {
-    this.#uncollectedBytes += sizeBytes;
-    if (this.#uncollectedBytes < LINK_LIMITS.collectedBytes) return;
-    this.#uncollectedBytes = 0;
-    collectBuffers();
-  }
 }
 
 /** Moves one batch from a queue to `pieces`, and returns its size. */
