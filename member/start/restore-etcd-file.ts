@@ -105,15 +105,14 @@ export async function loadEtcdRows(
   options: ImportOptions & { readonly onBytes?: (bytes: number) => void },
 ): Promise<Imported> {
   const rows = importRows(reader, options);
-  for (;;) {
-    const step = await rows.next();
-    if (step.done === true) {
-      await backend.sync();
-      return step.value;
-    }
-    if (step.value.length > 0) await backend.write(step.value);
+  let step = await rows.next();
+  while (step.done !== true) {
     options.onBytes?.(sizeOfWrite(step.value));
+    // The next batch is read while this one is written.
+    [, step] = await Promise.all([backend.write(step.value), rows.next()]);
   }
+  await backend.sync();
+  return step.value;
 }
 
 /**

@@ -99,19 +99,19 @@ export function writePageId(target: Uint8Array, at: number, id: number): void {
   writeUint32(target, at + 4, Math.floor(id / 2 ** 32));
 }
 
-export function readPageHeader(page: Buffer): PageHeader {
+export function readPageHeader(bytes: Buffer, at = 0): PageHeader {
   return {
-    id: safeNumber(page, 0),
-    flags: page.readUInt16LE(8),
-    count: page.readUInt16LE(10),
-    overflow: page.readUInt32LE(12),
+    id: safeNumber(bytes, at),
+    flags: bytes.readUInt16LE(at + 8),
+    count: bytes.readUInt16LE(at + 10),
+    overflow: bytes.readUInt32LE(at + 12),
   };
 }
 
 /** Reads a 64-bit number. Returns Infinity if it is not a safe integer, which every valid page number is. */
 export function safeNumber(bytes: Buffer, offset: number): number {
-  const value = bytes.readBigUInt64LE(offset);
-  return value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : Number.POSITIVE_INFINITY;
+  const value = bytes.readUInt32LE(offset) + bytes.readUInt32LE(offset + 4) * 2 ** 32;
+  return value <= Number.MAX_SAFE_INTEGER ? value : Number.POSITIVE_INFINITY;
 }
 
 function isPageSize(size: number): boolean {

@@ -3,7 +3,7 @@ import { decodeMeta, type Meta, type PageHeader, readPageHeader } from './bolt-f
 import { EtcdFileError } from './etcd-file-error.ts';
 import { ETCD_FILE_LIMITS, PAGE_SIZES } from './limits.ts';
 
-const { blockBytes, cachedBlocks, maxPageBytes } = ETCD_FILE_LIMITS;
+const { blockBytes, cachedBlocks, maxBlocksAtOnce, maxPageBytes } = ETCD_FILE_LIMITS;
 
 /** A page with its overflow. Its header has been validated, but its elements have not. */
 export interface Page {
@@ -15,8 +15,9 @@ export interface Page {
 export class BoltPages {
   readonly meta: Meta;
   readonly #file: DiskFile;
-  /** Cached blocks, in the order in which they were read. */
+  /** Cached blocks, in the order in which they were read. Each extends to the end of its read. */
   readonly #blocks = new Map<number, Buffer>();
+  #blocksAtOnce = 1;
 
   private constructor(file: DiskFile, meta: Meta) {
     this.#file = file;
@@ -38,32 +39,31 @@ export class BoltPages {
   async read(id: number): Promise<Page> {
     const { pageBytes, pages } = this.meta;
     if (id < 2 || id >= pages) throw corrupt(`something refers to page ${id}, the pages are 2 to ${pages - 1}`);
-    const first = await this.#one(id);
-    const header = readPageHeader(first);
+    const number = Math.floor((id * pageBytes) / blockBytes);
+    const block = this.#blocks.get(number) ?? (await this.#load(number));
+    const at = id * pageBytes - number * blockBytes;
+    if (block.length < at + pageBytes) throw corrupt('the file ends within it', id);
+    const header = readPageHeader(block, at);
     if (header.id !== id) throw corrupt(`it says that it is page ${header.id}`, id);
-    if (header.overflow === 0) return { header, bytes: first };
     const length = (header.overflow + 1) * pageBytes;
     if (id + header.overflow >= pages || length > maxPageBytes)
       throw corrupt(`it says that it is ${length} bytes long`, id);
+    if (at + length <= block.length) return { header, bytes: block.subarray(at, at + length) };
     return { header, bytes: asBuffer(await this.#file.read(id * pageBytes, length)) };
   }
 
-  async #one(id: number): Promise<Buffer> {
-    const { pageBytes } = this.meta;
-    const offset = id * pageBytes;
-    const number = Math.floor(offset / blockBytes);
-    const block = this.#blocks.get(number) ?? (await this.#load(number));
-    const at = offset - number * blockBytes;
-    if (block.length < at + pageBytes) throw corrupt('the file ends within it', id);
-    return block.subarray(at, at + pageBytes);
-  }
-
+  /** Reads a block. While the misses follow the order of the file, each reads twice as many blocks. */
   async #load(number: number): Promise<Buffer> {
-    const block = asBuffer(await this.#file.read(number * blockBytes, blockBytes));
-    const [oldest] = this.#blocks.keys();
-    if (oldest !== undefined && this.#blocks.size >= cachedBlocks) this.#blocks.delete(oldest);
-    this.#blocks.set(number, block);
-    return block;
+    this.#blocksAtOnce = this.#blocks.has(number - 1) ? Math.min(2 * this.#blocksAtOnce, maxBlocksAtOnce) : 1;
+    const memory = Buffer.allocUnsafe(this.#blocksAtOnce * blockBytes);
+    const bytes = memory.subarray(0, await this.#file.readInto(number * blockBytes, memory));
+    for (let at = 0; at < bytes.length; at += blockBytes)
+      this.#blocks.set(number + at / blockBytes, bytes.subarray(at));
+    for (const oldest of this.#blocks.keys()) {
+      if (this.#blocks.size <= cachedBlocks) break;
+      this.#blocks.delete(oldest);
+    }
+    return bytes;
   }
 }
 

@@ -50,7 +50,7 @@ export class BoltReader {
   }
 
   /**
-   * Yields a bucket's rows in key order, one page at a time, as views that stay valid. A missing bucket has no rows.
+   * Yields a bucket's rows in key order, a few pages at a time, as views that stay valid. A missing bucket has no rows.
    */
   async *rows(bucket: string): AsyncGenerator<readonly BoltRow[], void> {
     const value = this.#buckets.get(bucket);
@@ -109,6 +109,8 @@ export class BoltReader {
   async *#leavesOf(root: number): AsyncGenerator<readonly LeafElement[], void> {
     const order = new Order();
     const path: { readonly id: number; readonly children: readonly BranchElement[]; next: number }[] = [];
+    let batch: LeafElement[] = [];
+    let batchBytes = 0;
     for (let id: number | undefined = root; id !== undefined; ) {
       const page: Page = await this.#pages.read(id);
       this.#ledger?.use(id, page.header.overflow + 1);
@@ -118,9 +120,13 @@ export class BoltReader {
       } else {
         const elements = this.#leaf(page, order);
         if (elements.length === 0 && path.length > 0) throw corrupt('an empty leaf', id);
-        if (elements.length > 0) yield elements;
+        for (const element of elements) batch.push(element);
+        batchBytes += page.bytes.length;
       }
       id = nextChild(path, order);
+      if (id !== undefined && batchBytes < ETCD_FILE_LIMITS.blockBytes) continue;
+      if (batch.length > 0) yield batch;
+      [batch, batchBytes] = [[], 0];
     }
   }
 

@@ -24,9 +24,16 @@ export async function digestOf(
   const fileBytes = await file.size();
   const { sizeBytes, hasDigest } = databaseBytes(fileBytes);
   const hash = createHash('sha256');
+  // One half is hashed while the other is read.
+  const memory = Buffer.allocUnsafe(Math.min(2 * READ_BYTES, sizeBytes));
+  let previous = memory.subarray(0, 0);
   for (let at = 0; at < sizeBytes; at += READ_BYTES) {
-    hash.update(await file.read(at, Math.min(READ_BYTES, sizeBytes - at)));
+    const start = at % memory.length;
+    const reading = file.readInto(at, memory.subarray(start, start + Math.min(READ_BYTES, sizeBytes - at)));
+    hash.update(previous);
+    previous = memory.subarray(start, start + (await reading));
   }
+  hash.update(previous);
   const digest = hash.digest();
   const isEqual = hasDigest && digest.equals(await file.read(sizeBytes, DIGEST_BYTES));
   return { digest, hasDigest, isEqual };

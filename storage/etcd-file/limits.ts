@@ -5,6 +5,8 @@ export const ETCD_FILE_LIMITS = {
   /** The size of a file read, a multiple of every page size, and the number of blocks to cache. */
   blockBytes: 64 * 1024,
   cachedBlocks: 64,
+  /** Pages that are needed in the order of the file are read up to this many blocks at a time. */
+  maxBlocksAtOnce: 16,
   /** A larger page, including overflow, is rejected as CORRUPT. etcd's largest value is far smaller. */
   maxPageBytes: 64 * 1024 * 1024,
   /** Maximum branch levels; deeper trees are rejected as CORRUPT. With 2 keys per page, this allows 2^48 leaves. */

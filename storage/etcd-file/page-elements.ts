@@ -20,9 +20,15 @@ export function elementsOf(
   const { id, flags, count } = page.header;
   if (PAGE_HEADER_BYTES + ELEMENT_BYTES * count > page.bytes.length)
     throw corrupt(`${count} elements do not fit in the page`, id);
-  if (flags === PageFlag.leaf) return { leaf: Array.from({ length: count }, (_, i) => leafElement(page, i)) };
-  if (flags === PageFlag.branch) return { branch: Array.from({ length: count }, (_, i) => branchElement(page, i)) };
+  if (flags === PageFlag.leaf) return { leaf: all(page, leafElement) };
+  if (flags === PageFlag.branch) return { branch: all(page, branchElement) };
   throw corrupt(`it should be a branch or a leaf and has the flags 0x${flags.toString(16)}`, id);
+}
+
+function all<T>(page: Page, elementAt: (page: Page, index: number) => T): readonly T[] {
+  const elements: T[] = [];
+  for (let i = 0; i < page.header.count; i++) elements.push(elementAt(page, i));
+  return elements;
 }
 
 function leafElement(page: Page, index: number): LeafElement {
