@@ -298,7 +298,7 @@ export class StoreFeed {
         const responses = await stream.next();
         if (responses === undefined || this.#stop.signal.aborted) return;
         const pacer = new Pacer(this.#clock);
-        for (const response of responses) {
+        for (const response of joined(responses)) {
           if (response.compactRevision > 0) {
             this.#next = 'fill';
             return;
@@ -376,6 +376,20 @@ export class StoreFeed {
       const reason = error instanceof UnreadableValue ? error.message : 'the value is malformed';
       return { ...place, key, reason, fault, resourceVersion };
     }
+  }
+}
+
+/** Joins adjacent responses that have only events, because each batch has a cost in the cache and in its subscribers. */
+function* joined(responses: readonly WatchResponse[]): Generator<WatchResponse> {
+  const isPlain = (response: WatchResponse | undefined): boolean =>
+    response !== undefined && response.events.length > 0 && !response.canceled && !response.created;
+  let first = 0;
+  for (const [i, response] of responses.entries()) {
+    if (isPlain(response) && isPlain(responses[i + 1])) continue;
+    yield first === i
+      ? response
+      : { ...response, events: responses.slice(first, i + 1).flatMap(({ events }) => events) };
+    first = i + 1;
   }
 }
 

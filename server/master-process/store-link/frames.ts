@@ -2,6 +2,8 @@ import type { Duplex } from 'node:stream';
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../../etcd-client/message-reader.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
 import { bufferMeter, collectBuffers } from '../../../io/node/memory.ts';
 import { LINK_LIMITS } from './limits.ts';
 
@@ -19,14 +21,21 @@ interface Frame {
 /** Sends and receives frames on a socket: a type, a length, the ID of a call or stream, and a payload. */
 export class FrameSocket {
   readonly #socket: Duplex;
+  readonly #clock: Clock;
   readonly #queue: Frame[] = [];
   readonly #bulk: Frame[] = [];
   /** Both processes copy the bytes that pass the link into several short-lived buffers. */
   readonly #countTraffic = bufferMeter(LINK_LIMITS.collectedBytes, collectBuffers);
   #isWriting = false;
 
-  constructor(socket: Duplex, onFrame: (type: number, id: number, payload: Uint8Array) => void) {
+  /** The length of the present run of writes that have only events, each within `gatherMs` of the one before. */
+  #eventWrites = 0;
+  #writtenMs = 0;
+  #cancelGathering: (() => void) | undefined;
+
+  constructor(socket: Duplex, onFrame: (type: number, id: number, payload: Uint8Array) => void, clock = nodeClock) {
     this.#socket = socket;
+    this.#clock = clock;
     const reader = new MessageReader(Number.POSITIVE_INFINITY);
     const sink: MessageSink = {
       onMessage: (bytes, type) => onFrame(type, (bytes as Buffer).readUIntBE(0, ID_BYTES), bytes.subarray(ID_BYTES)),
@@ -53,11 +62,34 @@ export class FrameSocket {
     this.#enqueue(this.#bulk, { type, id, payload });
   }
 
+  /**
+   * Like `send`, for events that no call waits for. While they are frequent and nothing else is sent, they are gathered,
+   * because each write wakes the other process. Any other frame ends that wait.
+   */
+  sendEvents(type: number, id: number, payload: Payload): void {
+    if (this.#socket.destroyed) return;
+    this.#queue.push({ type, id, payload });
+    if (this.#isWriting || this.#cancelGathering !== undefined) return;
+    const { gatherMs, promptWrites } = LINK_LIMITS;
+    this.#eventWrites = this.#clock.nowMs() - this.#writtenMs < gatherMs ? this.#eventWrites + 1 : 1;
+    if (this.#eventWrites <= promptWrites) this.#startWriting();
+    else this.#cancelGathering = this.#clock.after(gatherMs, () => this.#startWriting());
+  }
+
   #enqueue(queue: Frame[], frame: Frame): void {
     if (this.#socket.destroyed) return;
     queue.push(frame);
-    if (!this.#isWriting) setImmediate(this.#flush);
+    this.#eventWrites = 0;
+    this.#startWriting();
+  }
+
+  #startWriting(): void {
+    this.#cancelGathering?.();
+    this.#cancelGathering = undefined;
+    if (this.#isWriting) return;
     this.#isWriting = true;
+    this.#writtenMs = this.#clock.nowMs();
+    setImmediate(this.#flush);
   }
 
   readonly #flush = (): void => {

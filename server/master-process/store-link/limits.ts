@@ -6,6 +6,9 @@ export const LINK_LIMITS = {
   pageBytes: 4 * 1024 * 1024,
   /** A watch stream pauses at this many bytes that its consumer has not taken. The member's hub then keeps its place. */
   watchWindowBytes: 1024 * 1024,
+  /** After so many writes of events in close succession, and of nothing else, further events wait up to this long. */
+  promptWrites: 4,
+  gatherMs: 5,
   /** Each end frees its short-lived buffers after this much traffic. */
   collectedBytes: 4 * 1024 * 1024,
   /** The member's own timeouts are shorter, so a call reaches this one only if the member's process is frozen. */

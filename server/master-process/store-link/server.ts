@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { assert } from '../../../base/assert.ts';
 import { Cancellation } from '../../../base/cancel.ts';
 import type { KvClient, WatchStream } from '../../../etcd-client/kv-client.ts';
-import { WatchService } from '../../../proto/gen/etcd.ts';
+import { type WatchResponse, WatchService } from '../../../proto/gen/etcd.ts';
 import { FrameSocket } from './frames.ts';
 import { LINK_LIMITS } from './limits.ts';
 import { CALLS, encodeError, FRAME } from './protocol.ts';
@@ -38,7 +38,9 @@ export function serveStore(kv: KvClient, socket: Duplex): void {
       run(id, signal, answered);
     } else if (type === FRAME.watch) {
       const watch = new ServedWatch(kv.watch({ requireLeader: payload[0] === 1 }));
-      const ended = watch.pump((bytes) => frames.send(FRAME.response, id, bytes));
+      const ended = watch.pump((bytes, { events }) =>
+        events.length > 0 ? frames.sendEvents(FRAME.response, id, bytes) : frames.send(FRAME.response, id, bytes),
+      );
       run(id, watch, ended);
     } else if (type === FRAME.cancel) running.get(id)?.abort();
     else running.get(id)?.onFrame?.(type, payload);
@@ -59,12 +61,12 @@ class ServedWatch implements Served {
   }
 
   /** Sends the stream's responses as fast as the client takes them, until it ends. Errors: StoreError. */
-  async pump(send: (response: Uint8Array) => void): Promise<void> {
+  async pump(send: (bytes: Uint8Array, response: WatchResponse) => void): Promise<void> {
     for (let batch = await this.#stream.next(); batch !== undefined; batch = await this.#stream.next()) {
       for (const response of batch) {
         const bytes = WatchService.Watch.encodeResponse(response);
         this.#creditBytes -= bytes.length;
-        send(bytes);
+        send(bytes, response);
       }
       while (this.#creditBytes <= 0)
         await new Promise<void>((resolve) => {

@@ -188,6 +188,15 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     assert.deepEqual(seen, ['ADDED a@2', 'ADDED b@3', 'DELETED a@4']);
   });
 
+  it('passes on the events that arrive together as one batch', async () => {
+    const { kv, clock, cache } = await startOnManualClock();
+    const batches: string[] = [];
+    cache.subscribe((events) => batches.push(events.map(({ object }) => object.name).join('')));
+    for (const name of 'abc') kv.put1(key(name), stored(name));
+    await clock.advance(1);
+    assert.deepEqual([batches, cache.revision], [['abc'], kv.revision]);
+  });
+
   it('reconnects immediately when members fail one after another', async () => {
     const { kv, clock, cache } = await startOnManualClock();
     for (let i = 0; i < 8; i++) {
