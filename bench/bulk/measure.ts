@@ -6,26 +6,23 @@ import { type Side, sidesAgainst, withSides } from '../servers.ts';
 import { KEEP_ALIVE } from '../workloads.ts';
 import { OPERATIONS, putAll, putLargeValues } from './operations.ts';
 
-const STORES = { sides: sidesAgainst('etcd'), members: 1 };
+const ROUNDS = 3;
 const LARGE_PUTS = 1000;
 const RENEWERS = { connections: 10, clients: 100 };
 /** The pause before each timed operation, in which both sides can finish the background work of the previous one. */
 const SETTLE_MS = 300;
 
-/** Measures work on all keys of a store at two sizes, large puts, and renewals of leases. */
-export async function measureBulk(run: Run): Promise<void> {
-  await withSides(STORES, async (sides) => {
-    const rounds = { run, sides, count: run.scaled(3) };
-    await measureOperations(rounds, run.scaled(100_000));
-    await measureRates(rounds);
+/** Measures work on all keys of a store, large puts, and renewals of leases. */
+export function measureBulk(run: Run): Promise<void> {
+  return withSides({ sides: sidesAgainst('etcd'), members: 1 }, async (sides) => {
+    await measureOperations({ run, sides }, run.scaled(100_000));
+    await measureRates({ run, sides });
   });
-  await withSides(STORES, (sides) => measureOperations({ run, sides, count: 1 }, run.scaled(1_000_000)));
 }
 
 interface Rounds {
   readonly run: Run;
   readonly sides: readonly Side[];
-  readonly count: number;
 }
 
 async function measureOperations(rounds: Rounds, keys: number): Promise<void> {
@@ -61,11 +58,11 @@ async function measureRates(rounds: Rounds): Promise<void> {
 
 /** Records the figures that `measure` returns for each side in turn. */
 async function recordRow(
-  { run, sides, count }: Rounds,
+  { run, sides }: Rounds,
   { name, unit }: { readonly name: string; readonly unit: Unit },
   measure: (url: string) => Promise<number>,
 ): Promise<void> {
-  for (let round = 1; round <= count; round++)
+  for (let round = 1; round <= run.scaled(ROUNDS); round++)
     for (const side of orderIn(round, sides))
       recorderOf(run, side.name)(name, unit, [await measure(side.urls[0] ?? '')]);
 }
