@@ -41,6 +41,8 @@ export const MEMBER_LIMITS = {
    * How long a commit index update may be delayed for a follower without waiting clients. A shared timer can extend it.
    */
   commitNoticeMs: 1,
+  /** The same while writes follow each other. It covers a client's round trip on a busy machine. */
+  busyCommitNoticeMs: 5,
   /** A read round that went to only a quorum is sent to all voters after one to two times this. */
   hurryReadsMs: 10,
   /** Entries that delete more keys than this by ranges or leases are applied in separate turns. */

@@ -13,7 +13,8 @@ export interface CommitNoticesOptions {
 /**
  * Delays appends that carry only a commit index, because under load the next entries soon carry it too. A write then
  * costs one round of messages instead of two. A follower with a client waiting for the commit (it proposed the entry or
- * has a read) is notified immediately, and the others after `commitNoticeMs`.
+ * has a read) is notified immediately, and the others after `commitNoticeMs`. Once entries have replaced a notice, more
+ * are likely to follow, so the delay is `busyCommitNoticeMs` until a notice has waited for that long in vain.
  */
 export class CommitNotices {
   readonly #options: CommitNoticesOptions;
@@ -21,6 +22,7 @@ export class CommitNotices {
   /** For each follower, the range of indexes that its clients are waiting for and that it has not seen committed. */
   readonly #awaited = new Map<MemberId, { readonly first: number; readonly last: number }>();
   #cancelTimer: (() => void) | undefined;
+  #delayMs: number = MEMBER_LIMITS.commitNoticeMs;
 
   constructor(options: CommitNoticesOptions) {
     this.#options = options;
@@ -51,6 +53,7 @@ export class CommitNotices {
       if (message.type === 'append') {
         const before = this.#held.get(to);
         this.#held.delete(to); // this append's commit index is at least as high
+        if (before !== undefined && message.entries.length > 0) this.#delayMs = MEMBER_LIMITS.busyCommitNoticeMs;
         if (message.quiet && !this.#isAwaited(message)) this.#hold(message, before);
         else {
           sent.push(message);
@@ -80,9 +83,9 @@ export class CommitNotices {
   }
 
   #hold(message: Append, before: Held | undefined): void {
-    const dueMs = before?.dueMs ?? this.#options.clock.nowMs() + MEMBER_LIMITS.commitNoticeMs;
+    const dueMs = before?.dueMs ?? this.#options.clock.nowMs() + this.#delayMs;
     this.#held.set(message.to, { message, dueMs });
-    this.#cancelTimer ??= this.#options.clock.after(MEMBER_LIMITS.commitNoticeMs, () => this.#sendDue());
+    this.#cancelTimer ??= this.#options.clock.after(this.#delayMs, () => this.#sendDue());
   }
 
   /**
@@ -91,17 +94,20 @@ export class CommitNotices {
    */
   #sendDue(): void {
     this.#cancelTimer = undefined;
-    const nowMs = this.#options.clock.nowMs() + MEMBER_LIMITS.commitNoticeMs / 2;
+    const nowMs = this.#options.clock.nowMs();
     const due: Append[] = [];
+    let nextDueMs = Number.POSITIVE_INFINITY;
     for (const [to, { message, dueMs }] of this.#held) {
-      if (dueMs > nowMs) continue;
-      this.#held.delete(to);
-      due.push(message);
+      if (dueMs > nowMs + MEMBER_LIMITS.commitNoticeMs / 2) nextDueMs = Math.min(nextDueMs, dueMs);
+      else {
+        this.#held.delete(to);
+        due.push(message);
+      }
     }
-    if (this.#held.size > 0) {
-      this.#cancelTimer = this.#options.clock.after(MEMBER_LIMITS.commitNoticeMs, () => this.#sendDue());
-    }
-    if (due.length > 0) this.#options.send(due);
+    if (this.#held.size > 0) this.#cancelTimer = this.#options.clock.after(nextDueMs - nowMs, () => this.#sendDue());
+    if (due.length === 0) return;
+    this.#delayMs = MEMBER_LIMITS.commitNoticeMs;
+    this.#options.send(due);
   }
 }
 

@@ -61,9 +61,25 @@ test('a notice has its own deadline, whatever the timer was set for; a replaceme
   clock.pass(0.4 * time);
   assert.deepEqual(sent, [append(2, 5, [ENTRY])], 'the timer of the first has fired');
   notices.send([append(2, 7)]);
-  clock.pass(time);
+  clock.pass(MEMBER_LIMITS.busyCommitNoticeMs - 0.3 * time);
   assert.deepEqual(sent.slice(1), [append(2, 7)]);
   assert.equal(clock.timers, 0);
+});
+
+test('notices wait longer after entries have replaced one, until one has waited in vain', () => {
+  const { clock, notices, sent } = noticing();
+  const { commitNoticeMs, busyCommitNoticeMs } = MEMBER_LIMITS;
+  notices.send([append(2, 5)]);
+  notices.send([append(2, 5, [ENTRY])]);
+  notices.send([append(2, 6)]);
+  clock.pass(busyCommitNoticeMs - 1);
+  assert.equal(sent.length, 1);
+  clock.pass(1);
+  assert.deepEqual(sent.slice(1), [append(2, 6)]);
+  notices.send([append(2, 6, [ENTRY])]);
+  notices.send([append(2, 7)]);
+  clock.pass(commitNoticeMs);
+  assert.deepEqual(sent.slice(3), [append(2, 7)]);
 });
 
 test('a follower is notified of commits immediately for as long as a client waits there', () => {
