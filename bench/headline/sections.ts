@@ -1,5 +1,6 @@
 import { measureBulk } from '../bulk/measure.ts';
 import type { SideName } from '../kube/servers.ts';
+import { measureAdmitted } from '../admitted/loads.ts';
 import { measureOrdinary } from '../ordinary/loads.ts';
 import { measureSustained } from '../ordinary/sustained.ts';
 import { measureFill, measureRollout, measureTestCluster } from './clusters.ts';
@@ -54,6 +55,13 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     sides: ['Keelson', 'Kubernetes'],
     parts: { writes: measureSustained },
     limitSeconds: 600,
+  },
+  admitted: {
+    title: 'Writes under admission rules',
+    text: '16 clients create Pods. The last load has all three rules, Pods of 10 KB, and ten watchers.',
+    sides: ['Keelson', 'Kubernetes'],
+    parts: { writes: measureAdmitted },
+    limitSeconds: 300,
   },
   rollout: {
     title: "Kubernetes' own controllers",

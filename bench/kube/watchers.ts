@@ -3,19 +3,23 @@ import { ApiConnection, type ApiTarget } from './api-connection.ts';
 import { nameOf } from './objects.ts';
 import type { PlannedRequest } from './requests.ts';
 
-export interface WatchFanOut {
+/** Clients that watch one collection. */
+export interface Watchers {
   readonly target: ApiTarget;
   /** The collection that is watched. */
   readonly path: string;
-  /** Changes the n-th object. */
-  readonly update: (n: number, round: number) => PlannedRequest;
-  /** Media type of the update's body; default: JSON. */
-  readonly contentType?: string;
   /** The watchers take protobuf. */
   readonly isProtobuf?: boolean;
   /** The number of watchers, spread over the connections. */
   readonly watchers: number;
   readonly connections: number;
+}
+
+export interface WatchFanOut extends Watchers {
+  /** Changes the n-th object. */
+  readonly update: (n: number, round: number) => PlannedRequest;
+  /** Media type of the update's body; default: JSON. */
+  readonly contentType?: string;
   /** Objects that are updated in turn; they exist. */
   readonly objects: number;
   readonly updates: number;
@@ -33,12 +37,30 @@ let round = 0;
  * is measured from the first update to the last event; latencies are those of the updates.
  */
 export async function runWatchFanOut(load: WatchFanOut): Promise<LoadResult> {
-  const { target, path, updates, contentType = 'application/json', isProtobuf = false } = load;
+  const { target, updates, contentType = 'application/json' } = load;
   const writer = await ApiConnection.open({ ...target, contentType });
+  return whileWatched(load, updates, async (untilDelivered) => {
+    const meter = new Meter();
+    await updateAll(writer, load, meter);
+    await untilDelivered();
+    writer.close();
+    return meter.result(updates * load.watchers);
+  });
+}
+
+/** Opens the watches for the time of `act`, which can wait until each has received this many `changes`. */
+export async function whileWatched<T>(
+  load: Watchers,
+  changes: number,
+  act: (untilDelivered: () => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const { target, path, isProtobuf = false } = load;
+  const lister = await ApiConnection.open(target);
+  const { body } = await lister.fetch('GET', `${path}?limit=1`);
+  lister.close();
   const watching = await ApiConnection.openAll(isProtobuf ? { ...target, accept: PROTOBUF } : target, load.connections);
-  const { body } = await writer.fetch('GET', `${path}?limit=1`);
   const revision = /"resourceVersion":"(\d+)"/.exec(body)?.[1] ?? '';
-  const wanted = updates * load.watchers;
+  const wanted = changes * load.watchers;
   let events = 0;
   let broken = 0;
   let isDone = (): void => undefined;
@@ -72,12 +94,9 @@ export async function runWatchFanOut(load: WatchFanOut): Promise<LoadResult> {
     () => fail(new Error(`${events} of ${wanted} events came, ${broken} watches broke`)),
     LIMIT_MS,
   );
-  const meter = new Meter();
-  await updateAll(writer, load, meter);
-  await done;
+  const result = await act(() => done);
   clearTimeout(timer);
-  const result = meter.result(wanted);
-  for (const connection of [writer, ...watching]) connection.close();
+  for (const connection of watching) connection.close();
   return result;
 }
 
