@@ -106,8 +106,9 @@ export class Flow {
   }
 
   add(waiter: Waiter): void {
-    const { lane } = waiter.job;
-    const isCostly = waiter.usedMs >= SCHEDULER_LIMITS.costlyMs && lane !== 'shared';
+    const { lane, joinsBatches } = waiter.job;
+    const { costlyMs, costlyBatchedMs } = SCHEDULER_LIMITS;
+    const isCostly = waiter.usedMs >= (joinsBatches ? costlyBatchedMs : costlyMs) && lane !== 'shared';
     (this.#lanes[isCostly ? 'costly' : lane] ??= new Waiters()).add(waiter);
     this.waiting++;
     if (waiter.usedMs > 0) this.#begun++;
@@ -144,10 +145,10 @@ export class Flow {
     }
   }
 
-  /** Batches grow while their jobs are cheap. */
+  /** Batches grow while they fit into their time. Code that is not compiled yet is slow, and gains the most from them. */
   adaptBatch(costPerJobMs: number): void {
-    const isCheap = costPerJobMs < SCHEDULER_LIMITS.batchedMs;
-    this.#batchSize = isCheap ? Math.min(2 * this.#batchSize, SCHEDULER_LIMITS.maxBatchJobs) : 1;
+    const fitting = Math.max(1, Math.floor(SCHEDULER_LIMITS.batchMs / costPerJobMs));
+    this.#batchSize = Math.min(2 * this.#batchSize, fitting, SCHEDULER_LIMITS.maxBatchJobs);
   }
 }
 

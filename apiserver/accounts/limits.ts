@@ -30,8 +30,10 @@ export const SCHEDULER_LIMITS = {
   /** A job that has used this much is costly. A flow finishes its costly jobs before it has more than `maxCostly`. */
   costlyMs: 2,
   maxCostly: 4,
-  /** Jobs that may form batches do so while each takes less than this. */
-  batchedMs: 1.5,
+  /** A job that may join batches does so until it has used this much, and is costly from then on. */
+  costlyBatchedMs: 5,
+  /** A batch has as many jobs as fit into this time, if each costs as much as those of the previous one. */
+  batchMs: 16,
   maxBatchJobs: 16,
   /** A flow may run for this long without a time slice, within a period of twice the length. */
   immediateMs: 20,

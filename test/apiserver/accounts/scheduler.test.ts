@@ -185,6 +185,23 @@ it('cheap jobs that may form batches do so, and a batch that turns out costly br
   }
 });
 
+it('slower jobs form smaller batches', () => {
+  for (const [costMs, size] of [
+    [0.5, 16],
+    [2, 8],
+    [4, 4],
+    [30, 1],
+  ] as const) {
+    const [thread, flow] = [new Thread(), new Flow()];
+    for (let i = 0; i < 5; i++) flow.adaptBatch(costMs);
+    for (let i = 0; i < 20; i++) {
+      const job = Object.assign(new ScheduledJob(thread.scheduler, flow), { joinsBatches: true });
+      flow.add({ job, usedMs: 3, sinceMs: 0, origin: undefined, resolve: () => undefined, next: undefined });
+    }
+    assert.equal(flow.startNext().length, size);
+  }
+});
+
 it('a user gets at most half of the thread without time slices, and others are not affected', () => {
   const thread = new Thread();
   const [many, one] = [new ScheduledJob(thread.scheduler, new Flow()), new ScheduledJob(thread.scheduler, new Flow())];
