@@ -1,5 +1,6 @@
 import { badRequest, patchDoesNotFit, tooLarge } from '../errors.ts';
 import { copyJson } from '../scheme/defaults.ts';
+import { copyNotes } from '../scheme/empty-lists.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, ownOf, setOwn } from '../scheme/json.ts';
 import { SCHEME_LIMITS } from '../scheme/limits.ts';
@@ -7,16 +8,17 @@ import { countValues, TooManyValues } from '../scheme/value-count.ts';
 import { PATCH_LIMITS } from './limits.ts';
 
 /**
- * Applies a JSON patch to a private copy of `document`, in the dialect of evanphx/json-patch v4, which Kubernetes uses.
- * Unlike RFC 6902, it takes an absent member or `value` for null (so `replace` sets a member that is not set), and counts
- * negative indices from the end. Errors: ApiError 400 for a malformed patch, 413 for too many operations, 422 when an
- * operation fails.
+ * Applies a JSON patch in the dialect of evanphx/json-patch v4, which Kubernetes uses. Unlike RFC 6902, it takes an
+ * absent member or `value` for null (so `replace` sets a member that is not set), and counts negative indices from the
+ * end. `document` is not changed, and the result may share the parts that stay in their place. Errors: ApiError 400 for
+ * a malformed patch, 413 for too many operations, 422 when an operation fails.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const operations = readOperations(patch);
-  const patched = new PatchedDocument(copyJson(document));
+  // A moved value is decoded in place for its new field, so it must not be shared.
+  const patched = new PatchedDocument(operations.some(({ op }) => op === 'move') ? copyJson(document) : document);
   for (const operation of operations) patched.apply(operation);
-  checkDepth(patched.root);
+  checkDepth(patched.root, document);
   return patched.root;
 }
 
@@ -54,9 +56,11 @@ class PatchedDocument {
   #copiedBytes = 0;
   #copiedValues = 0;
   #shiftedItems = 0;
+  /** The objects and lists that may be changed. */
+  readonly #copies = new Set<Json | undefined>();
 
-  constructor(root: Json) {
-    this.root = root;
+  constructor(document: Json) {
+    this.root = this.#writable(document);
   }
 
   apply(operation: JsonObject): void {
@@ -96,13 +100,29 @@ class PatchedDocument {
     const steps = pointerSteps(pointer);
     const key = steps.length > SCHEME_LIMITS.maxDepth + 1 ? undefined : steps.pop();
     let parent: Json | undefined = this.root;
-    for (const step of steps) {
-      if (isArray(parent)) parent = parent[indexOf(step, parent.length) ?? -1];
-      else parent = isObject(parent) ? ownOf(parent, step) : undefined;
-    }
+    for (const step of steps) parent = this.#enter(parent, step);
     if (key !== undefined && (isArray(parent) || isObject(parent))) return { parent, key };
     const shown = op === 'add' || op === 'remove' ? `"${pointer}"` : pointer;
     throw patchDoesNotFit(`${op} operation does not apply: doc is missing path: ${shown}: missing value`);
+  }
+
+  /** Replaces a member or item by a value that may be changed, and returns that. Returns undefined if there is none. */
+  #enter(parent: Json | undefined, key: string): Json | undefined {
+    if (!isArray(parent) && !isObject(parent)) return undefined;
+    const found = isArray(parent) ? parent[indexOf(key, parent.length) ?? -1] : ownOf(parent, key);
+    if (found === undefined) return undefined;
+    const writable = this.#writable(found);
+    replace({ parent, key }, writable);
+    return writable;
+  }
+
+  /** Copies an object or list once, without its contents. */
+  #writable(value: Json): Json {
+    if (typeof value !== 'object' || value === null || this.#copies.has(value)) return value;
+    const copy = isArray(value) ? [...value] : { ...value };
+    if (isObject(value) && isObject(copy)) copyNotes(value, copy);
+    this.#copies.add(copy);
+    return copy;
   }
 
   #add({ parent, key }: Place, value: Json): void {
@@ -158,11 +178,17 @@ function checkedIndex(step: string, count: number): number {
   return index;
 }
 
-/** Operations can nest values deeper than a body may, and all code that walks objects relies on that bound. */
-function checkDepth(value: Json | undefined, depth = 1): void {
-  if (typeof value !== 'object' || value === null) return;
+/**
+ * Operations can nest values deeper than a body may, and all code that walks objects relies on that bound. The parts
+ * that a value shares with `checked` are skipped.
+ */
+function checkDepth(value: Json | undefined, checked?: Json, depth = 1): void {
+  if (typeof value !== 'object' || value === null || value === checked) return;
   if (depth > SCHEME_LIMITS.maxDepth) throw patchDoesNotFit('exceeded max depth');
-  for (const inner of isArray(value) ? value : Object.values(value)) checkDepth(inner, depth + 1);
+  if (isArray(value))
+    for (let i = 0; i < value.length; i++) checkDepth(value[i], isArray(checked) ? checked[i] : undefined, depth + 1);
+  else
+    for (const name in value) checkDepth(value[name], isObject(checked) ? ownOf(checked, name) : undefined, depth + 1);
 }
 
 /** Reports whether two JSON values are equal, ignoring property order. */

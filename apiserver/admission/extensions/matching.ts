@@ -49,6 +49,7 @@ export function matchedVersion(
   catalog: Catalog,
 ): ResourceDefinition | undefined {
   const { definition } = request;
+  if (!mayName(rules, definition)) return undefined;
   if (rules.some((rule) => isAbout(rule, request, definition))) return definition;
   if (matchPolicy === 'Exact') return undefined;
   // Events are one resource in two groups.
@@ -64,6 +65,16 @@ export function matchedVersion(
   }
   return undefined;
 }
+
+/** Reports whether a rule names the plural of a resource. Most rules of a cluster do not, and are checked no further. */
+export function mayName(rules: readonly RuleWithOperations[] = [], { plural }: ResourceDefinition): boolean {
+  for (const { resources = [] } of rules)
+    for (const text of resources) if (beginsWithStep(text, plural) || beginsWithStep(text, '*')) return true;
+  return false;
+}
+
+const beginsWithStep = (path: string, step: string): boolean =>
+  path.startsWith(step) && (path.length === step.length || path[step.length] === '/');
 
 function isAbout(rule: RuleWithOperations, request: AdmissionRequest, seenAs: ResourceDefinition): boolean {
   const among = (values: readonly string[] | undefined, value: string): boolean =>

@@ -12,7 +12,8 @@ import { seenAs } from './matching.ts';
 /**
  * Replaces the object of a request by the result of a mutation in the version `seen`. The result is decoded like a
  * request body: it must fit its kind, unknown fields are dropped, and defaults are applied. `isStrict`: an unknown field
- * of a built-in kind is an error. Errors: ApiError.
+ * of a built-in kind is an error. Only the object's own fields are replaced, so a shallow copy keeps its earlier state.
+ * Errors: ApiError.
  */
 export async function takeMutation(
   request: AdmissionRequest,
@@ -22,7 +23,7 @@ export async function takeMutation(
   const { object, definition, namespace } = request;
   if (object === undefined) return;
   const kind = request.kind ?? seen;
-  const { object: decoded, faults } = decode(result, kind);
+  const { object: decoded, faults } = decode(result, kind, object);
   if (isStrict && kind.builtIn && faults.length > 0) throw internalError(`strict decoding error: ${faults.join(', ')}`);
   if (kind === seen) applyAllDefaults(seen, decoded);
   else applySchemaDefaults(decoded, kind);
@@ -33,9 +34,9 @@ export async function takeMutation(
   Object.defineProperties(object, Object.getOwnPropertyDescriptors(next));
 }
 
-function decode(result: Json, kind: WantedKind): Decoded {
+function decode(result: Json, kind: WantedKind, known: KubeObject): Decoded {
   try {
-    return conform(result, kind);
+    return conform(result, kind, { known });
   } catch (error) {
     throw error instanceof ApiError ? internalError(error.message) : error;
   }

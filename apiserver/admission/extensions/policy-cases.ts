@@ -20,6 +20,7 @@ import {
   isReview,
   isSelected,
   matchedVersion,
+  mayName,
   requestNamespace,
   staticObjects,
 } from './matching.ts';
@@ -59,8 +60,10 @@ export async function policyCases<P extends Policy, B extends Binding>(
   const cases: (PolicyCase<P, B> | Misconfiguration<P, B>)[] = [];
   for (const [binding, policy] of await boundPolicies<P, B>(kind, request, services)) {
     if (request.pacer?.isDue()) await request.pacer.pause();
-    const seen = policy && (await matches(policy.spec.matchConstraints, request, services));
-    if (policy === undefined || seen === undefined) continue;
+    const rules = policy?.spec.matchConstraints?.resourceRules ?? [];
+    if (policy === undefined || (rules.length > 0 && !mayName(rules, request.definition))) continue;
+    const seen = await matches(policy.spec.matchConstraints, request, services);
+    if (seen === undefined) continue;
     const { paramKind, failurePolicy } = policy.spec;
     const fail = (at: B | undefined, why: string): void => {
       const problem = `failed to configure ${at === undefined ? 'policy' : 'binding'}: ${why}`;

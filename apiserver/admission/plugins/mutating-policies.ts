@@ -59,7 +59,7 @@ export const mutatingPolicies = (services: AdmissionServices): AdmissionPlugin =
         const evaluation = await evaluationOf(one, request, services);
         if (!(await evaluation.allHold(matchConditions).catch(onError))) continue;
       }
-      const before = copyJson(object);
+      const before = { ...object };
       for (const mutation of mutations)
         isMutated = (await mutate(mutation, one, request, services).then(() => true, onError)) || isMutated;
       invoked.answered(id, { isEager: reinvocationPolicy === 'IfNeeded', before, after: object });

@@ -6,7 +6,6 @@ import { badRequest, forbidden, internalError, requestTimedOut } from '../../err
 import { applyJsonPatch, sameJson } from '../../patch/json-patch.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { excuse } from '../../request.ts';
-import { copyJson } from '../../scheme/defaults.ts';
 import { isAvailable } from '../../scheme/features.ts';
 import { type Json, type KubeObject, textAt } from '../../scheme/json.ts';
 import type { ObjectMeta } from '../../scheme/meta-v1.ts';
@@ -19,6 +18,7 @@ import {
   isReview,
   isSelected,
   matchedVersion,
+  mayName,
   seenAs,
   staticObjects,
 } from '../extensions/matching.ts';
@@ -48,7 +48,8 @@ async function webhooksOf<T extends Pick<Webhook, 'name' | 'rules'>>(
     return [];
   const { definition, context } = request;
   const factsOf = (configuration: Configuration<T>): unknown => {
-    const own = configuration.webhooks?.filter(({ rules = [] }) => rules.some((rule) => mayName(rule, definition)));
+    // Other webhooks see no request for the resource, so their changes repeat none.
+    const own = configuration.webhooks?.filter(({ rules }) => mayName(rules, definition));
     return own?.length ? [configuration.metadata.name, own] : undefined;
   };
   const reader = { dependencies: context.dependencies, factsOf };
@@ -56,14 +57,15 @@ async function webhooksOf<T extends Pick<Webhook, 'name' | 'rules'>>(
     ? []
     : await services.objects.list<Configuration<T>>(`${plural}.admissionregistration.k8s.io`, '', reader);
   const order = plural === 'mutatingwebhookconfigurations' ? services.settings.manifests?.staticOrder : undefined;
-  return inOrder(staticObjects<Configuration<T>>(services, plural), stored, order)
-    .flatMap(({ metadata, webhooks = [] }) => webhooks.map((one) => ({ ...one, configuration: metadata.name ?? '' })))
-    .map((one, index) => ({ ...one, index }));
+  const found: (T & Registered)[] = [];
+  let index = 0;
+  for (const { metadata, webhooks = [] } of inOrder(staticObjects<Configuration<T>>(services, plural), stored, order))
+    for (const webhook of webhooks) {
+      if (mayName(webhook.rules, definition)) found.push({ ...webhook, configuration: metadata.name ?? '', index });
+      index++;
+    }
+  return found;
 }
-
-/** A webhook without such a rule sees no request for the resource, so its changes repeat none. */
-const mayName = ({ resources }: NonNullable<Webhook['rules']>[number], { plural }: ResourceDefinition): boolean =>
-  resources?.some((resource) => ['*', plural].includes(resource.split('/')[0] ?? '')) === true;
 
 function inOrder<T>(
   fromFiles: readonly Configuration<T>[],
@@ -187,7 +189,7 @@ export const mutatingWebhooks = (services: AdmissionServices): AdmissionPlugin =
       const id = `${webhook.configuration}/${webhook.name}`;
       const seen = invoked.isDue(id) ? await versionFor(webhook, request, services) : undefined;
       if (seen === undefined) continue;
-      const before = copyJson(object);
+      const before = object && { ...object };
       let patch: Json[] = [];
       try {
         const answer = invoke(webhook, request, { seen, mutating: true, round, services });
@@ -218,7 +220,7 @@ async function applyPatch(
 
 function patched(object: KubeObject, patch: Json[]): Json {
   try {
-    return applyJsonPatch(object, copyJson(patch));
+    return applyJsonPatch(object, patch);
   } catch (error) {
     throw error instanceof Error ? internalError(String(error.cause ?? error.message)) : error;
   }

@@ -66,7 +66,19 @@ const refusals: [what: string, document: Json, patch: Json, code: number][] = [
 
 describe('JSON patch', () => {
   for (const [what, document, patch, expected] of rows)
-    it(what, () => assert.deepEqual(applyJsonPatch(document, patch), expected));
+    it(what, () => {
+      const given = structuredClone([document, patch]);
+      assert.deepEqual(applyJsonPatch(document, patch), expected);
+      assert.deepEqual([document, patch], given);
+    });
+  it('copies only what it changes, unless it moves a value', () => {
+    const document = { a: { list: [{ n: 1 }, { n: 2 }] }, b: { n: 3 } };
+    const changed = applyJsonPatch(document, [{ op: 'replace', path: '/a/list/1/n', value: 4 }]) as typeof document;
+    assert.deepEqual([changed.a.list[1], document.a.list[1]], [{ n: 4 }, { n: 2 }]);
+    assert.ok(changed.b === document.b && changed.a.list[0] === document.a.list[0]);
+    const moved = applyJsonPatch(document, [{ op: 'move', from: '/a', path: '/b' }]) as { b: typeof document.a };
+    assert.notEqual(moved.b.list[0], document.a.list[0]);
+  });
   for (const [what, document, patch, code] of refusals) {
     it(`rejects ${what}`, () =>
       assert.throws(
