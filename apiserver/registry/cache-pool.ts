@@ -15,7 +15,6 @@ import { ValueBudget } from '../cache/value-budget.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { GroupResource } from '../errors.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
-import type { KubeObject } from '../scheme/json.ts';
 import { groupBy } from '../scheme/lists.ts';
 import { FetchPending } from '../scheme/pending-key.ts';
 import type { Schema } from '../scheme/schema.ts';
@@ -30,7 +29,7 @@ import type { ResourceDefinition } from './definition.ts';
 import { outdated } from './dependencies.ts';
 import { attributeOf } from './field-attribute.ts';
 import { groupResource } from './object-meta.ts';
-import { OwnWrites } from './own-writes.ts';
+import { OwnWrites, type Written } from './own-writes.ts';
 import { servedBytes, storedApiVersion } from './stored-form.ts';
 
 interface Pooled {
@@ -183,10 +182,10 @@ export class CachePool {
     return new Loader(this.#sourceOf(this.cachedAs(definition)), groupResource(definition));
   }
 
-  /** Records that `object` is about to be written as `stored`, if the resource's cache has been started. */
-  expect(definition: ResourceDefinition, key: string, stored: Buffer, object: KubeObject): void {
+  /** Records that an object is about to be written, if the resource's cache has been started. */
+  expect(definition: ResourceDefinition, key: string, written: Written): void {
     const pooled = this.#find(definition, 'summaries');
-    if (pooled?.cached === definition) pooled.writes.expect(key, stored, object);
+    if (pooled?.cached === definition) pooled.writes.expect(key, written);
   }
 
   /** Returns how many objects each started cache holds: for metrics. */

@@ -108,12 +108,14 @@ async function writeNew(
     return existing === undefined ? object : undefined;
   }
   prepareForFirstWrite(object);
+  // Only the body of a POST qualifies, because an apply keeps nulls that a read drops.
+  const isDecoded = options.context?.info.verb === 'create' && options.ownsObject === true;
   const { result, bytes } = await writeFitting(
     { ...target, storage: parts.caches.storageOf(definition) },
     object,
     (value) =>
       countWrite(parts, target, { after: value }, () => {
-        parts.caches.expect(definition, key, value, object);
+        parts.caches.expect(definition, key, { object, stored: value, isDecoded });
         return commit(parts, target, { key, expected: 0, next: { object, value }, charge });
       }),
   );

@@ -6,7 +6,15 @@ import { type KubeObject, textAt } from '../scheme/json.ts';
 import { spliceResourceVersion } from '../store/served-bytes.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
-import { hasCurrentLayout } from './stored-object.ts';
+import { beginsAs, hasCurrentLayout } from './stored-object.ts';
+
+/** An object that is being written, and its bytes. */
+export interface Written {
+  readonly object: KubeObject;
+  readonly stored: Buffer;
+  /** All of it was pruned and defaulted with its present schema, so a read of a custom resource would change nothing. */
+  readonly isDecoded?: boolean;
+}
 
 interface OwnWrite {
   readonly writer: symbol;
@@ -33,9 +41,10 @@ export class OwnWrites {
     this.#paths = (storage.indexedFields ?? []).map((field) => field.split('.'));
   }
 
-  /** Announces that `object`, which is in the storage version, is being written as `stored`. */
-  expect(key: string, stored: Buffer, object: KubeObject): void {
-    if (!hasCurrentLayout(this.#storage, stored)) return;
+  /** Announces a write of an object in this definition's version. */
+  expect(key: string, { stored, object, isDecoded = false }: Written): void {
+    const storage = this.#storage;
+    if (!(storage.builtIn ? hasCurrentLayout(storage, stored) : isDecoded && beginsAs(storage, stored))) return;
     const indexed = this.#paths.map((path) => ownText(textAt(object, ...path)));
     expected.adopt(key, { writer: this.#writer, stored, indexed }, stored.buffer.byteLength + dataBytes(indexed));
   }

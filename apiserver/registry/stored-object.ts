@@ -50,7 +50,7 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
   }
 }
 
-/** Decodes a built-in object that this server has encoded. */
+/** Decodes an object that this server has encoded. */
 export const readOwnObject = (storage: ResourceDefinition, value: Buffer): StoredObject => ({
   object: parseObject(storage, value),
   unknown: [],
@@ -65,12 +65,16 @@ export const isCurrentForm = (storage: ResourceDefinition, value: Buffer): boole
 
 /** Like `isCurrentForm`, for a value that is known to be complete JSON. */
 export function hasCurrentLayout(storage: ResourceDefinition, value: Buffer): boolean {
-  if (!storage.builtIn || !startsWithAt(value, headOf(storage), 0) || value.at(-1) !== CLOSE_OBJECT) return false;
+  if (!storage.builtIn || !beginsAs(storage, value) || value.at(-1) !== CLOSE_OBJECT) return false;
   if (storage.kind === 'Pod') return !value.includes(EXPANDED_YEAR);
   if (storage.kind !== 'CustomResourceDefinition') return true;
   const spec = findProperty(value, 0, 'spec');
   return spec === undefined || findProperty(value, spec.start, 'version') === undefined;
 }
+
+/** Reports whether a value begins with the kind and apiVersion of a definition, as Keelson writes them. */
+export const beginsAs = (storage: ResourceDefinition, value: Buffer): boolean =>
+  startsWithAt(value, headOf(storage), 0);
 
 const CLOSE_OBJECT = 0x7d;
 /** Earlier releases stored a deletionTimestamp such as `+033715-…` after a long grace period. It is read as `LAST_TIME`. */

@@ -185,7 +185,7 @@ async function writeChanged(
     next,
     (value) =>
       countWrite(parts, target, { before: stored, after: value, isTerminating }, () => {
-        parts.caches.expect(definition, key, value, next);
+        parts.caches.expect(definition, key, { object: next, stored: value });
         return commit(parts, target, { key, expected, old, next: { object: next, value }, charge });
       }),
   );

@@ -150,3 +150,16 @@ it('does not count the managed fields that a client sends back', async () => {
     (await api.send('PUT', `${path(1)}/a?dryRun=All`, { ...body, spec: { ...spec, more: Array(count).fill(0) } })).code;
   assert.deepEqual([await grown(4_000), await grown(6_000)], [200, 413]);
 });
+
+it('a new object is the same in the watch cache and in the store', async () => {
+  const properties = { text: TEXT, size: { type: 'integer', default: 1 }, free: { ...TEXT, nullable: true } };
+  const { path, type, apply } = await define([withSpec(object(properties))]);
+  await api.send('GET', `${path(1)}?resourceVersion=0`);
+  const spec = { text: null, free: null, unknown: 1 };
+  assert.equal((await api.send('POST', path(1), { ...type, metadata: { name: 'b', labels: {} }, spec })).code, 201);
+  assert.equal((await apply({ free: null })).code, 201);
+  const stored = [(await api.send('GET', `${path(1)}/a`)).body, (await api.send('GET', `${path(1)}/b`)).body];
+  const newest = `resourceVersion=${stored[0].metadata.resourceVersion}&resourceVersionMatch=NotOlderThan`;
+  assert.deepEqual((await api.send('GET', `${path(1)}?${newest}`)).body.items, stored);
+  assert.deepEqual(stored[1].spec, { size: 1, free: null });
+});

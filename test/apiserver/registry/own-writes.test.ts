@@ -20,7 +20,7 @@ const podOn = (nodeName: string | undefined, note = ''): KubeObject => ({
 
 function expecting(...objects: readonly KubeObject[]): OwnWrites {
   const writes = new OwnWrites(pods);
-  for (const [i, object] of objects.entries()) writes.expect(`key-${i}`, encodeStored(object), object);
+  for (const [i, object] of objects.entries()) writes.expect(`key-${i}`, { object, stored: encodeStored(object) });
   return writes;
 }
 
