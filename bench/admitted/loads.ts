@@ -58,7 +58,9 @@ export async function measureAdmitted(run: Run): Promise<void> {
   const count = scaled(SIZES.pods);
   for (let round = 0; round < SIZES.warmUpRounds + scaled(SIZES.rounds); round++)
     for (const load of loads) {
-      const pods = Array.from({ length: count }, (_, i) => PROTOBUF_CODEC.encode(load.podOf(nameOf(round * count + i))));
+      const pods = Array.from({ length: count }, (_, i) =>
+        PROTOBUF_CODEC.encode(load.podOf(nameOf(round * count + i))),
+      );
       for (const side of sides) {
         const { seconds, cpuSeconds } = await createPods(placeOf(side, load), pods, { ...side, ...load });
         if (round < SIZES.warmUpRounds) continue;

@@ -1,8 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { client } from '../../test/kit/cluster.ts';
-import { spawnKubeProgram } from '../../test/kit/kubernetes.ts';
-import { type Running, start } from '../../test/kit/process.ts';
-import { installClients } from '../clients.ts';
+import { start } from '../../test/kit/process.ts';
 import { anyText, isGiven, parseFlags, positive, UsageError } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { jsonOf } from '../report/results.ts';
@@ -10,6 +7,7 @@ import { readSaved, writeSaved } from '../report/save.ts';
 import { choosePanels, drawChart } from './chart.ts';
 import { runPart } from './isolate.ts';
 import { formatPage, formatRow } from './page.ts';
+import { checkPublishable, findPeers, PEERS, usePeersIn, type Versions, versionOf } from './peers.ts';
 import { updateReadme } from './readme.ts';
 import { type Headline, joinSamples, type Sample, type SectionResult } from './results.ts';
 import { type Measurement, SECOND_NODE, SECTIONS } from './sections.ts';
@@ -21,11 +19,13 @@ export const HEADLINE_HELP = `keelson bench headline: the published results, in 
 
   npm run bench -- headline [SECTION...] [FLAGS]
 
+  --peers FOLDER      folder with etcd, etcdctl, etcdutl and Kubernetes' three servers (default: those of the tests)
   --second-node PATH  also run Keelson's side of the section ordinary on this Node, for a comparison in one sentence
   --save FOLDER       folder for results.md and results.json, or none (${PUBLISHED}; with --scale: none)
   --scale F           multiply sizes, durations and rounds by F; 0.02 tests the benchmark itself (1)
   --render            measure nothing, and write results.md again from results.json
 
+Only a run beside etcd ${PEERS.etcd} and Kubernetes ${PEERS.kubernetes}, or newer releases, is saved in ${PUBLISHED}.
 The results are saved after each section. Those in ${PUBLISHED} also update the figures in README.md.
 Named sections replace their saved results, which must be of the same commit and machine.
 The exit code is 1 if a section failed.
@@ -33,7 +33,7 @@ The exit code is 1 if a section failed.
 Sections: ${Object.keys(SECTIONS).join(', ')}
 `;
 
-const FLAGS = { 'second-node': anyText, save: anyText, scale: positive(1), render: isGiven };
+const FLAGS = { peers: anyText, 'second-node': anyText, save: anyText, scale: positive(1), render: isGiven };
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Measures the headline rows and returns the exit code. `args` starts at `headline`. Errors: UsageError. */
@@ -47,7 +47,10 @@ export async function benchHeadline(args: readonly string[]): Promise<number> {
     return 0;
   }
   if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new UsageError('headline needs root on Linux');
-  let results = await beginResults(args, scale, saved);
+  if (values.peers !== undefined) usePeersIn(values.peers);
+  const peers = await findPeers();
+  if (folder === PUBLISHED) checkPublishable(peers);
+  let results = beginResults(args, { scale, peers }, saved);
   const version = secondNode === undefined ? '' : await versionOf(start(secondNode, ['--version']));
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interruption.abort());
@@ -76,19 +79,12 @@ function save(folder: string, measured: Headline): void {
   if (folder === PUBLISHED) writeFileSync('README.md', updateReadme(readFileSync('README.md', 'utf8'), results));
 }
 
-/** Returns the version that a program prints. Errors: UsageError. */
-async function versionOf({ child, exited, output }: Running): Promise<string> {
-  await exited;
-  const version = /\d+\.\d+\.\d+/.exec(output())?.[0];
-  if (version === undefined) throw new UsageError(`${child.spawnfile} does not print a version`);
-  return version;
-}
-
 /** Describes this run, and keeps the sections of `saved`. Errors: UsageError if they are not comparable. */
-async function beginResults(args: readonly string[], scale: number, saved: Headline | undefined): Promise<Headline> {
-  installClients({ needsAll: true });
-  const programs = [start(client('ETCD'), ['--version']), spawnKubeProgram('kube-apiserver', ['--version'])];
-  const [etcd, kubernetes] = await Promise.all(programs.map(versionOf));
+function beginResults(
+  args: readonly string[],
+  { scale, peers: { etcd, kubernetes } }: { readonly scale: number; readonly peers: Versions },
+  saved: Headline | undefined,
+): Headline {
   const { date, commit, command } = stampOf(args);
   const setting = {
     commit,

@@ -1,6 +1,6 @@
+import { measureAdmitted } from '../admitted/loads.ts';
 import { measureBulk } from '../bulk/measure.ts';
 import type { SideName } from '../kube/servers.ts';
-import { measureAdmitted } from '../admitted/loads.ts';
 import { measureOrdinary } from '../ordinary/loads.ts';
 import { measureSustained } from '../ordinary/sustained.ts';
 import { measureFill, measureRollout, measureTestCluster } from './clusters.ts';

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { parseXml } from '@rgrove/parse-xml';
 import { choosePanels, describePanels, drawChart } from '../../bench/headline/chart.ts';
 import { formatPage, formatRow } from '../../bench/headline/page.ts';
+import { checkPublishable } from '../../bench/headline/peers.ts';
 import { updateReadme } from '../../bench/headline/readme.ts';
 import { type Headline, joinSamples, type Sample } from '../../bench/headline/results.ts';
 
@@ -19,6 +20,13 @@ test('a ratio above 1 favours Keelson, for rates and for costs', () => {
   assert.deepEqual(formatRow({ ...COST, ours: [null] }), ['cost', 'no recovery', '5 ms', '**0.00**']);
   assert.deepEqual(formatRow({ ...COST, theirs: [null] }), ['cost', '20 ms', 'no recovery', '–']);
   assert.deepEqual(formatRow({ name: 'alone', unit: 'MB', ours: [1] }), ['alone', '1 MB', '–', '–']);
+});
+
+test('results are published only beside the newest peers', () => {
+  checkPublishable({ etcd: '3.7.0', kubernetes: '1.37.0-rc.1' });
+  checkPublishable({ etcd: '3.10.1', kubernetes: '1.100.0' });
+  assert.throws(() => checkPublishable({ etcd: '3.5.16', kubernetes: '1.37.4' }), /not 3\.5\.16 and .*--peers/);
+  assert.throws(() => checkPublishable({ etcd: '3.7.5', kubernetes: '1.34.3' }), /and 1\.34\.3/);
 });
 
 test('a row has the figures of all rounds of both sides', () => {
