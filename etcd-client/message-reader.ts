@@ -87,7 +87,7 @@ export class MessageReader {
     const taken = Math.min(end - start, this.#length - this.#have);
     const needed = this.#have + taken;
     if (needed > this.#gathered.length) {
-      const larger = Buffer.allocUnsafe(Math.min(this.#length, Math.max(needed, 8 * this.#gathered.length)));
+      const larger = Buffer.allocUnsafe(Math.min(this.#length, Math.max(needed, 2 * this.#gathered.length)));
       larger.set(this.#gathered.subarray(0, this.#have));
       this.#gathered = larger;
     }
