@@ -17,6 +17,17 @@ export interface ProcessMemory {
   collectYoung?(): void;
 }
 
+/** Returns a function that counts the bytes that pass through short-lived buffers, and calls `free` every `everyBytes`. */
+export function bufferMeter(everyBytes: number, free: () => void): (sizeBytes: number) => void {
+  let uncollectedBytes = 0;
+  return (sizeBytes) => {
+    uncollectedBytes += sizeBytes;
+    if (uncollectedBytes < everyBytes) return;
+    uncollectedBytes = 0;
+    free();
+  };
+}
+
 /**
  * Measures a process, and collects its garbage once it uses much of its limit. Counting alone is not enough: V8 frees
  * buffers late, and a view keeps a whole buffer alive.
@@ -38,8 +49,7 @@ export class MemoryGauge {
   #unshrunkBytes = 0;
   #nextShrinkTick = 0;
   #ticks = 0;
-  /** The size of the large values since the last `collectYoung`. */
-  #copiedBytes = 0;
+  readonly #countCopy = bufferMeter(LIMITS.collectCopiesBytes, () => this.#process.collectYoung?.());
 
   constructor(process: ProcessMemory, limitBytes: number) {
     this.#process = process;
@@ -63,11 +73,7 @@ export class MemoryGauge {
    * toward the limit of the old one, so V8 would free them with a full collection for every few megabytes of values.
    */
   copied(bytes: number): void {
-    if (bytes < LIMITS.largeCopyBytes) return;
-    this.#copiedBytes += bytes;
-    if (this.#copiedBytes < LIMITS.collectCopiesBytes) return;
-    this.#copiedBytes = 0;
-    this.#process.collectYoung?.();
+    if (bytes >= LIMITS.largeCopyBytes) this.#countCopy(bytes);
   }
 
   /** Records a change of the claimed bytes. */

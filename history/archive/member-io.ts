@@ -1,8 +1,9 @@
+import { bufferMeter } from '../../io/memory-gauge.ts';
 import { planMemory } from '../../io/memory-plan.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
-import { bufferMeter, collectGarbage, memoryLimitBytes, processMemory } from '../../io/node/memory.ts';
+import { collectGarbage, memoryLimitBytes, processMemory } from '../../io/node/memory.ts';
 import { nodeNetwork } from '../../io/node/network.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import type { MemberIo } from '../../member/member-io.ts';

@@ -136,17 +136,6 @@ export function collectBuffers(): void {
   endOfBurst = setTimeout(setGrowth, BURST_PAUSE_MS, 0).unref();
 }
 
-/** Returns a function that counts the bytes that pass through short-lived buffers, and calls `free` every `everyBytes`. */
-export function bufferMeter(everyBytes: number, free: () => void): (sizeBytes: number) => void {
-  let uncollectedBytes = 0;
-  return (sizeBytes) => {
-    uncollectedBytes += sizeBytes;
-    if (uncollectedBytes < everyBytes) return;
-    uncollectedBytes = 0;
-    free();
-  };
-}
-
 /** The memory of this process. Mapped files do not count, because the system can take their pages back. */
 export const processMemory: ProcessMemory = {
   heapLimitBytes: oldLimitBytes,

@@ -3,8 +3,9 @@ import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../../etcd-client/message-reader.ts';
 import type { Clock } from '../../../io/interfaces.ts';
+import { bufferMeter } from '../../../io/memory-gauge.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
-import { bufferMeter, collectBuffers } from '../../../io/node/memory.ts';
+import { collectBuffers } from '../../../io/node/memory.ts';
 import { LINK_LIMITS } from './limits.ts';
 
 const ID_BYTES = 6;
