@@ -109,7 +109,7 @@ async function writeNew(
   }
   prepareForFirstWrite(object);
   // Only the body of a POST qualifies, because an apply keeps nulls that a read drops.
-  const isDecoded = options.context?.info.verb === 'create' && options.ownsObject === true;
+  const isDecoded = options.ownsObject === true && options.context?.info.verb === 'create';
   const { result, bytes } = await writeFitting(
     { ...target, storage: parts.caches.storageOf(definition) },
     object,

@@ -7,7 +7,7 @@ import type { SideName } from '../kube/servers.ts';
 import { sidesAgainst, withSides } from '../servers.ts';
 import { type Run, recorderOf } from './results.ts';
 
-/** The name of each row, its signal and its rounds. After a freeze, a random election timeout decides the figure. */
+/** The name of each row, its signal and its rounds. After a freeze, a random timeout decides etcd's figure. */
 const LOSSES = [
   ['leader killed', 'SIGKILL', 3],
   ['leader frozen', 'SIGSTOP', 7],

@@ -91,7 +91,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   },
   leader: {
     title: 'The store loses its leader',
-    text: 'The longest time without an acknowledged write. After a freeze, both sides wait for a random election timeout.',
+    text: 'The longest time without an acknowledged write. After a freeze, both sides wait for an election timeout.',
     sides: ['Keelson', 'etcd'],
     parts: { stores: measureLostLeader },
     limitSeconds: 180,
