@@ -119,6 +119,7 @@ export async function repair(life: Life): Promise<Status | undefined> {
     if (status?.problems.some(({ kind }) => kind === 'part-restarting' || kind === 'backup-failing'))
       await lab.skip(STATUS_LIMITS.recentExitSeconds * 1000);
     if (status !== undefined) await removeStrayTimeline(life, status);
+    if (status !== undefined) await removeDifferingFlag(life, status);
     for (const key of seen.keys()) if (!advice.some((each) => each.key === key)) seen.delete(key);
     // A slow remedy must not keep the others from being tried.
     const attemptsOf = ({ key }: Advised): number => seen.get(key)?.attempts ?? 0;
@@ -138,6 +139,17 @@ export async function repair(life: Life): Promise<Status | undefined> {
 async function removeStrayTimeline(life: Life, { problems, backup }: Status): Promise<void> {
   const isAdvised = problems.length > 0 && problems.every(({ remedy }) => remedy.includes('delete that timeline'));
   if (isAdvised && backup !== undefined) await life.run(['backup remove', `--timeline=${backup.timeline + 1}`]);
+}
+
+/** A resumed generation keeps some settings of its successor, from which a founder's flag may differ. */
+async function removeDifferingFlag(life: Life, { problems }: Status): Promise<void> {
+  const advised = problems.map(({ remedy }) => /remove --(\S+) on (\S+) and restart it/.exec(remedy));
+  const [, flag = '', name] = (advised.includes(null) ? undefined : advised[0]) ?? [];
+  const box = life.masters.find((each) => each.name === name && flag in each.flags);
+  if (box === undefined) return;
+  life.lab.note(`the operator removes --${flag} on ${box.name}`);
+  box.flags = Object.fromEntries(Object.entries(box.flags).filter(([each]) => each !== flag));
+  await REMEDIES.restart.perform(life, box, '');
 }
 
 interface Advised {
