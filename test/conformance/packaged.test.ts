@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { BACKEND_LIMITS } from '../../storage/backend/limits.ts';
 import { BUILD_TIMEOUT_MS } from '../kit/build-cache.ts';
 import { WAIT } from '../kit/masters.ts';
 import { start } from '../kit/process.ts';
@@ -126,7 +127,7 @@ test('a large store is read on another thread, also without the package of the n
   const member = start(process.execPath, [program, 'member', ...(await memberFlags('large', client))]);
   t.after(() => member.stop('SIGKILL'));
   await untilHealthy(client);
-  for (let i = 0; i < 20; i++)
+  for (let i = 0; i < (1.1 * BACKEND_LIMITS.leastAwaitedThreadedBytes) / 1e6; i++)
     await call(client, 'put', { key: base64(`${i}`), value: randomBytes(1e6).toString('base64') });
   assert.ok((await fetch(`${client}/v3/maintenance/hashkv`, { method: 'POST', body: '{}' })).ok);
   assert.deepEqual(readdirSync(join(scratch, 'large', 'backend', '1', 'frozen')), []);
