@@ -75,7 +75,7 @@ const CASES: readonly Case[] = [
   ['the same with a CA', [config(T, INSECURE)], /cannot be combined/],
   ['an HTTP proxy', [config(T, { server: 'https://127.0.0.1:1', 'proxy-url': 'http://$PROXY' })], 'Bearer t'],
   ['a SOCKS proxy', [config(T, { server: 'https://127.0.0.1:1', 'proxy-url': 'socks5://a:b@$SOCKS' })], 'Bearer t'],
-  ['a wrong SOCKS password', [config(T, { 'proxy-url': 'socks5://a:c@$SOCKS' })], /authentication failed/],
+  ['a wrong SOCKS password', [config(T, { 'proxy-url': 'socks5://a:c@$SOCKS' })], /authentication failed/i],
   ['another proxy', [config(T, { 'proxy-url': 'ftp://$PROXY' })], /proxy-url must be/],
   [
     'impersonation',
