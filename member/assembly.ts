@@ -51,8 +51,8 @@ import type { Peers } from './peers/peers.ts';
 import type { RemovalReports } from './peers/removal-reports.ts';
 import type { Founding } from './start/founding.ts';
 import { makeFounding } from './start/founding-calls.ts';
+import type { OpenedMember } from './start/opened-member.ts';
 import type { StartElection } from './start/start-election.ts';
-import type { OpenedMember } from './start/startup.ts';
 
 /** Creates and holds the components of one member. `composition.ts` connects each of them to the others. */
 export class MemberAssembly implements MemberContext {

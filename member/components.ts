@@ -25,8 +25,8 @@ import type { MemberMetrics } from './metrics.ts';
 import type { Peers } from './peers/peers.ts';
 import type { RemovalReports } from './peers/removal-reports.ts';
 import type { Founding } from './start/founding.ts';
+import type { OpenedMember } from './start/opened-member.ts';
 import type { StartElection } from './start/start-election.ts';
-import type { OpenedMember } from './start/startup.ts';
 
 /** The state that exists before a member's components are created. */
 export interface MemberFoundation {

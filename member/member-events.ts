@@ -4,7 +4,7 @@ import { AlarmType, type Member as MemberRecord } from '../proto/gen/etcd.ts';
 import type { Entry, Message, SoftState } from '../raft/types.ts';
 import { followsEtcd } from '../storage/machine/commands/takeover.ts';
 import type { ActiveAlarm, Applied, Divergence } from '../storage/machine/machine.ts';
-import { alarmEvents } from './background/tasks.ts';
+import { alarmEvents } from './alarm-events.ts';
 import { pause } from './clients/deadline.ts';
 import type { MemberComponents } from './components.ts';
 import { peerAddressOf } from './config.ts';

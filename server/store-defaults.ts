@@ -7,7 +7,8 @@ import { DEFAULT_RELEASE, RELEASES, UNRECORDED_RELEASE } from '../apiserver/sche
 import { rangeOf } from '../apiserver/store/range-request.ts';
 import { prefixEnd, utf8Text } from '../base/bytes.ts';
 import { StoreError } from '../base/store-error.ts';
-import { apiServerSettings, storePrefix } from '../config/apiserver/options.ts';
+import { apiServerSettings } from '../config/apiserver/options.ts';
+import { storePrefix } from '../config/apiserver/store-options.ts';
 import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';

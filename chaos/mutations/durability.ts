@@ -11,7 +11,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
   planted('founds-on-an-empty-disk', {
     story: 'a founder whose disk comes back empty participates immediately, as if its cluster were new',
     profile: 'emptied-disks',
-    file: 'member/start/startup.js',
+    file: 'member/start/first-start.js',
     find: 'return found?.incarnation === NOT_FOUNDED ? found : newFounding(random);',
     replace: 'return NO_RECORD;',
   }),

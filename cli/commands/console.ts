@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { StoreSettings } from '../../config/apiserver/options.ts';
+import type { StoreSettings } from '../../config/apiserver/store-options.ts';
 import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { logLevelOf } from '../../config/log-level.ts';
@@ -104,7 +104,7 @@ async function archiveOf(flags: Given): Promise<ClusterArchive | undefined> {
 }
 
 async function storeOf(flags: Flags<typeof STORE_CONNECTION>): Promise<StoreSettings> {
-  const { storeSettings } = await import('../../config/apiserver/options.ts');
+  const { storeSettings } = await import('../../config/apiserver/store-options.ts');
   return storeSettings(flags);
 }
 

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
-import { storePrefix } from '../../config/apiserver/options.ts';
+import { storePrefix } from '../../config/apiserver/store-options.ts';
 import { withConfiguredArchive } from '../../config/archive-sources.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';

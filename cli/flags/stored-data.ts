@@ -3,7 +3,7 @@ import type { TransformerOf } from '../../apiserver/store/encryption/encryption.
 import { identity, isEncrypted } from '../../apiserver/store/encryption/transformer.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
-import { storePrefix } from '../../config/apiserver/options.ts';
+import { storePrefix } from '../../config/apiserver/store-options.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import type { Flags } from '../../config/values.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';

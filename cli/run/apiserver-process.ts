@@ -1,5 +1,6 @@
 import type { Filter } from '../../apiserver/filters/exchange.ts';
-import { apiServerSettings, readInAnyRelease, storeSettings } from '../../config/apiserver/options.ts';
+import { apiServerSettings, readInAnyRelease } from '../../config/apiserver/options.ts';
+import { storeSettings } from '../../config/apiserver/store-options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { startEnvtestServer } from '../../embed/control/envtest.ts';

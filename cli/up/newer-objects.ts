@@ -3,7 +3,7 @@ import { minorOf, RELEASES, type Release, UNRECORDED_RELEASE } from '../../apise
 import { printable } from '../../base/printable.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { readFeatures } from '../../config/apiserver/kube-gates.ts';
-import { storePrefix } from '../../config/apiserver/options.ts';
+import { storePrefix } from '../../config/apiserver/store-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { using } from '../../server/host/wait.ts';

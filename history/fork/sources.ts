@@ -12,7 +12,7 @@ import { planRestore } from '../../backup/read/plan.ts';
 import { bytesToRead, fromAnyBase, restoreInto } from '../../backup/read/restore.ts';
 import { isRecorded } from '../../backup/recorded.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
-import { storePrefix } from '../../config/apiserver/options.ts';
+import { storePrefix } from '../../config/apiserver/store-options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
 import { BACKUP_VERIFY_FLAGS } from '../../config/backup-flags.ts';
 import { type Given, givenOf } from '../../config/flag.ts';

@@ -11,7 +11,7 @@ import { freeBytesAt } from '../member-io.ts';
 import type { MemberEvent } from '../observer.ts';
 import { CheckpointFile, removeCheckpoint } from '../start/checkpoint.ts';
 import { damageMarkPath, markDamaged } from '../start/marks.ts';
-import type { OpenedMember } from '../start/startup.ts';
+import type { OpenedMember } from '../start/opened-member.ts';
 
 /**
  * Saves the index from time to time and at a clean stop, so that a start reads only the later rows. Entries are applied

@@ -2,12 +2,10 @@ import type { Index, MemberId } from '../../base/brand.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
-import type { PeerMemberStatus } from '../../proto/gen/peer.ts';
 import type { RaftNode } from '../../raft/types.ts';
 import { ALL_MEMBERS } from '../../storage/machine/commands/state-hash.ts';
-import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
-import { FITNESS_LIMITS, MEMBER_LIMITS } from '../limits.ts';
+import { MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { DiskWatch } from '../log/disk-watch.ts';
 import type { SnapshotReceiver } from '../log/snapshot-receiver.ts';
@@ -21,12 +19,13 @@ import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
 import type { Checkpointer } from './checkpointer.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
+import { compactIfDue } from './due-compaction.ts';
 import { Fitness } from './fitness.ts';
 import { MemoryKeeper } from './memory-keeper.ts';
+import { Prober, surveyPeers } from './prober.ts';
 import { ShortageWatch } from './shortage-watch.ts';
 import { Silence } from './silence.ts';
 import { SpaceGuard } from './space-guard.ts';
-import { StallMeter } from './stall-meter.ts';
 import { StateCheck } from './state-check.ts';
 
 export interface BackgroundOptions {
@@ -40,15 +39,12 @@ export interface BackgroundOptions {
   readonly events: { report(event: MemberEvent): void; fence(reason: string): void };
 }
 
-/**
- * A member's background tasks, driven by ticks: compacting history, monitoring space, comparing state and probing
- * peers.
- */
+/** Creates a member's background tasks, and passes each tick to them. */
 export class BackgroundTasks {
   readonly fitness: Fitness;
   readonly silence: Silence;
   readonly #context: BackgroundOptions;
-  readonly #stalls: StallMeter;
+  readonly #prober: Prober;
   readonly #member: LocalMember;
   readonly #watch: ShortageWatch;
   readonly #memory: MemoryKeeper;
@@ -57,7 +53,6 @@ export class BackgroundTasks {
   readonly #format: ClusterFormat;
   readonly #stateCheck: StateCheck;
   readonly #corruptCheck: CorruptCheck | undefined;
-  #nextProbeMs = 0;
 
   constructor(context: BackgroundOptions) {
     const { member } = context;
@@ -65,7 +60,6 @@ export class BackgroundTasks {
     const { freeDiskBytes } = io;
     this.#member = member;
     this.#context = context;
-    this.#stalls = new StallMeter(member.times.tickMs);
     this.fitness = createFitness(context);
     this.silence = new Silence({
       times: member.times,
@@ -106,7 +100,7 @@ export class BackgroundTasks {
       isLeader: () => member.isLeader,
       raise: (alarm) => member.propose({ case: 'alarm', alarm }, member.deadline()),
       watch: this.#watch,
-      survey: () => this.#survey(),
+      survey: () => surveyPeers(member),
       moveLeader: (to) => member.moveLeader(to, member.deadline()),
     });
     const common = {
@@ -115,6 +109,7 @@ export class BackgroundTasks {
       propose: (body: CommandBody) => member.propose(body, member.deadline()),
     };
     this.#format = new ClusterFormat({ ...common, format: COMMAND_FORMAT, others: () => member.otherMembers() });
+    this.#prober = new Prober({ ...context, fitness: this.fitness, format: this.#format });
     this.#stateCheck = new StateCheck({
       ...common,
       clock: io.clock,
@@ -158,7 +153,7 @@ export class BackgroundTasks {
 
   /** Whether this member has stopped applying entries while its leader goes on. */
   get isStuck(): boolean {
-    return this.#stalls.stuckMs >= FITNESS_LIMITS.probeMs && !this.fitness.isStalled(this.#member.leader);
+    return this.#prober.isStuck;
   }
 
   tick(): void {
@@ -167,65 +162,14 @@ export class BackgroundTasks {
     this.#format.tick();
     this.#stateCheck.tick();
     this.#corruptCheck?.tick();
-    this.#compact();
-    this.#probe();
+    if (this.#autoCompactor !== undefined) compactIfDue(this.#member, this.#autoCompactor);
+    this.#prober.tick();
     this.silence.tick(this.#context.peers.traffic());
   }
 
   /** Called when a write would exceed the quota. Resolves when the alarm is applied or the attempt has failed. */
   async exceeded(): Promise<void> {
     await this.#space.exceeded();
-  }
-
-  #compact(): void {
-    const { io, machine, isLeader } = this.#member;
-    const { clock } = io;
-    const revision = this.#autoCompactor?.tick(clock.nowMs(), { revision: machine.revision, isLeader });
-    if (revision === undefined) return;
-    this.#member
-      .propose({ case: 'compaction', compaction: { revision, physical: false } }, this.#member.deadline())
-      .then(({ outcome }) => {
-        const isDone = outcome.type === 'compact' || (outcome.type === 'error' && outcome.error.code === 'COMPACTED');
-        if (isDone) this.#autoCompactor?.compacted(revision, clock.nowMs());
-      })
-      .catch(() => undefined); // retried at the next check
-  }
-
-  #probe(): void {
-    const { clock } = this.#member.io;
-    const startMs = clock.nowMs();
-    const { raft, disk, metrics } = this.#context;
-    const { applied } = this.#member.machine;
-    this.#stalls.tick({ nowMs: startMs, diskMs: disk.waitedMs, commit: raft.commit, applied });
-    if (startMs < this.#nextProbeMs) return;
-    this.#nextProbeMs = startMs + FITNESS_LIMITS.probeMs;
-    const sent = this.fitness.startRound(this.#stalls.take());
-    for (const { ID } of this.#member.otherMembers()) {
-      this.#askStatus(ID)
-        .then((status) => {
-          metrics.roundTrip(ID, clock.nowMs() - startMs);
-          this.#format.heard(ID, status);
-          this.fitness.heard(ID, { sent, report: status.fitness });
-        })
-        .catch(() => {
-          this.#format.lost(ID);
-          this.fitness.lost(ID);
-        });
-    }
-  }
-
-  async #survey(): Promise<readonly PeerMemberStatus[]> {
-    const answers = await Promise.allSettled(this.#member.otherMembers().map(({ ID }) => this.#askStatus(ID)));
-    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  }
-
-  async #askStatus(to: MemberId): Promise<PeerMemberStatus> {
-    const answer = await this.#member.ask(
-      to,
-      { case: 'memberStatus', memberStatus: {} },
-      FITNESS_LIMITS.probeTimeoutMs,
-    );
-    return resultOf(answer, 'memberStatus').memberStatus;
   }
 }
 
@@ -277,25 +221,4 @@ function corruptCheckOf({ member, events }: BackgroundOptions): CorruptCheck | u
       return member.propose({ case: 'alarm', alarm }, member.deadline());
     },
   });
-}
-
-/** Returns the events for the alarms raised or cleared between `before` and `after`. */
-export function alarmEvents(before: readonly ActiveAlarm[], after: readonly ActiveAlarm[]): readonly MemberEvent[] {
-  return [
-    ...after.filter((each) => !has(before, each)).map((each) => alarmEvent(each, { isActive: true })),
-    ...before.filter((each) => !has(after, each)).map((each) => alarmEvent(each, { isActive: false })),
-  ];
-}
-
-/** Returns the name of an alarm's type. */
-export function alarmName({ alarm }: ActiveAlarm): 'NOSPACE' | 'CORRUPT' {
-  return alarm === AlarmType.CORRUPT ? 'CORRUPT' : 'NOSPACE';
-}
-
-function has(alarms: readonly ActiveAlarm[], { memberID, alarm }: ActiveAlarm): boolean {
-  return alarms.some((each) => each.memberID === memberID && each.alarm === alarm);
-}
-
-function alarmEvent(active: ActiveAlarm, { isActive }: { readonly isActive: boolean }): MemberEvent {
-  return { type: 'alarm', memberId: active.memberID, alarm: alarmName(active), isActive };
 }

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
-import { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
+import { beginReplacement, replaceDamaged } from '../../storage/snapshots/damaged-backend.ts';
 import type { IncomingBackend } from '../../storage/snapshots/incoming-backend.ts';
 import { type ReceivedSnapshot, SnapshotSink } from '../../storage/snapshots/sink.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
@@ -53,7 +53,7 @@ export async function rebuildBackend(
   const { identity, logStart, reason, backendDir } = damaged;
   const sink = new SnapshotSink({
     clusterId: identity.clusterId,
-    begin: () => BackendDirectory.beginReplacement(backendDir, io.backends),
+    begin: () => beginReplacement(backendDir, io.backends),
   });
   const { snapshot, from } = await fetchSnapshot(config, io, { identity, logStart, sink }).catch(
     async (error: unknown) => {
@@ -65,7 +65,7 @@ export async function rebuildBackend(
       );
     },
   );
-  const aside = await BackendDirectory.replaceDamaged(io.disk, backendDir, io.backends, snapshot.target);
+  const aside = await replaceDamaged(io.disk, backendDir, io.backends, snapshot.target);
   return { reason, aside, from, index: snapshot.meta.index };
 }
 

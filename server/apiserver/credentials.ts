@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { signingKey, type VerifyingKey, verifyingKey } from '../../apiserver/authn/token-keys.ts';
 import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type KeyPair, LEAF_VALIDITY_MS } from '../../pki/certificate.ts';
 import { ensureFrontProxy, FRONT_PROXY_CLIENT, type FrontProxy } from '../../pki/front-proxy.ts';

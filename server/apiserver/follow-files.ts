@@ -1,7 +1,7 @@
 import { replaceStaticManifests } from '../../apiserver/admission/configuration/static-manifests.ts';
 import type { LoadRecorder } from '../../apiserver/composition/config-metrics.ts';
 import type { ApiServer } from '../../apiserver/server.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import type { Stop } from '../components.ts';
 import type { Logger } from '../process/log.ts';
 import { reread } from '../process/reread.ts';

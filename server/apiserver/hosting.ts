@@ -1,5 +1,5 @@
 import type { ApiServerOptions } from '../../apiserver/server.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import { placeControllers } from '../controllers/placement.ts';

@@ -2,7 +2,7 @@ import { resourcePrefix } from '../../apiserver/store/keys.ts';
 import type { OtherStore } from '../../apiserver/store/other-stores.ts';
 import { rangeOf } from '../../apiserver/store/range-request.ts';
 import { prefixEnd } from '../../base/bytes.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';

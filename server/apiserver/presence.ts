@@ -1,5 +1,5 @@
 import type { Presence } from '../../apiserver/controller-runner/leadership.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import { formatAddress } from '../../io/node/address.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeNetwork } from '../../io/node/network.ts';

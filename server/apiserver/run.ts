@@ -3,7 +3,7 @@ import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
 import { nodeKms } from '../../apiserver/store/encryption/kms.ts';
 import type { Random } from '../../base/random.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { openPastArchive } from '../../history/archive/spans.ts';

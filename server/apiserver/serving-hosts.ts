@@ -1,5 +1,5 @@
 import { formatIp } from '../../apiserver/api/meta/ip.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 
 /** Returns the names and addresses of this server, including those of the Service `kubernetes`, which Pods use. */
 export function servingHosts({ hosts, bindAddress, serviceNetwork }: ApiServerSettings): readonly string[] {

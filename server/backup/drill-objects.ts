@@ -7,7 +7,7 @@ import type { Files } from '../../backup/files.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
-import { storePrefix } from '../../config/apiserver/options.ts';
+import { storePrefix } from '../../config/apiserver/store-options.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { BackendValues } from '../../history/archive/current-values.ts';
 import { type Recording, readRecording, transformerOf } from '../../history/recording/format.ts';

@@ -1,4 +1,4 @@
-import { SWITCHABLE_CONTROLLERS } from '../../config/apiserver/options.ts';
+import { SWITCHABLE_CONTROLLERS } from '../../config/apiserver/controller-selection.ts';
 import { WORKLOADS } from '../../workloads/names.ts';
 
 /**

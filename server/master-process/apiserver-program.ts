@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { QuorumPeriod, SUCCESSION_LIMITS } from '../../base/quorum-period.ts';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import { readPem } from '../../config/files.ts';
 import { EXIT } from '../../config/usage-error.ts';
 import { checkKeyPair } from '../../pki/pem.ts';

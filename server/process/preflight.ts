@@ -1,7 +1,7 @@
 import { accessSync, constants, mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/settings.ts';
 import type { MemberOptions } from '../../config/member/options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 

@@ -5,7 +5,7 @@ import { checkStore } from '../../../apiserver/store-check/check-store.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import { readTransformers } from '../../../config/apiserver/encryption-options.ts';
 import { readFeatures } from '../../../config/apiserver/kube-gates.ts';
-import { storePrefix } from '../../../config/apiserver/options.ts';
+import { storePrefix } from '../../../config/apiserver/store-options.ts';
 import { Settings } from '../../../config/settings.ts';
 import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';

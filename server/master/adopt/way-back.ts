@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { minorOf } from '../../../apiserver/scheme/releases.ts';
 import { readTransformers } from '../../../config/apiserver/encryption-options.ts';
-import { storePrefix } from '../../../config/apiserver/options.ts';
+import { storePrefix } from '../../../config/apiserver/store-options.ts';
 import { isTransientFileError } from '../../../config/error-class.ts';
 import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';

@@ -1,5 +1,5 @@
 import { StoreError } from '../../../base/store-error.ts';
-import { storePrefix } from '../../../config/apiserver/options.ts';
+import { storePrefix } from '../../../config/apiserver/store-options.ts';
 import { requireConsent } from '../../../config/consent.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { markRemoved, unmarkRemoved } from '../../../member/start/removed.ts';

@@ -3,7 +3,8 @@
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Release } from '../../../apiserver/scheme/releases.ts';
-import { apiServerSettings, storePrefix } from '../../../config/apiserver/options.ts';
+import { apiServerSettings } from '../../../config/apiserver/options.ts';
+import { storePrefix } from '../../../config/apiserver/store-options.ts';
 import { archiveSettings, backupSettings } from '../../../config/backup-options.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { RETENTION_SETTINGS } from '../../../config/table/backup.ts';

@@ -1,5 +1,5 @@
 import { REPORT_PREFIXES } from '../../../apiserver/store/server-report.ts';
-import { storePrefix } from '../../../config/apiserver/options.ts';
+import { storePrefix } from '../../../config/apiserver/store-options.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { ReserveConfig } from '../../../member/config.ts';
 import { MASTER_LIMITS } from './limits.ts';

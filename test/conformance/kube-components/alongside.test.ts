@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { SWITCHABLE_CONTROLLERS } from '../../../config/apiserver/options.ts';
+import { SWITCHABLE_CONTROLLERS } from '../../../config/apiserver/controller-selection.ts';
 import { type Answer, sendTo } from '../../apiserver/kit/server.ts';
 import { Cluster, client, KEELSON, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
 import { Machine, WAIT } from '../../kit/masters.ts';

@@ -14,6 +14,7 @@ import { nodeDisk } from '../../../io/node/disk.ts';
 import type { KeyOrder } from '../../../storage/backend/backend.ts';
 import { openRocksBackend, rocksStore } from '../../../storage/backend/rocks.ts';
 import { BackendDirectory } from '../../../storage/snapshots/backend-directory.ts';
+import { setAside } from '../../../storage/snapshots/damaged-backend.ts';
 import { backendSuite, key, put, text } from './suite.ts';
 
 backendSuite({
@@ -230,12 +231,12 @@ test('a database whose damage a compaction has also hit can be replaced in the s
   await view.close(); // the compaction begins
   await delay(100);
   await damaged.close().catch((error: DiskError) => assert.equal(error.code, 'CORRUPT'));
-  await BackendDirectory.setAside(nodeDisk, directory, store);
+  await setAside(nodeDisk, directory, store);
   const next = await open();
   await next.backend.write([{ op: 'put', space: 'meta', key: key('n'), value: key('new') }], { sync: true });
   assert.equal(text(await next.backend.get('meta', key('n'))), 'new');
   await next.close();
-  await BackendDirectory.setAside(nodeDisk, directory, store);
+  await setAside(nodeDisk, directory, store);
   assert.deepEqual(await readdir(directory), ['CURRENT', 'damaged-2'], 'only the newest copy stays');
   await rm(directory, { recursive: true });
 });

@@ -1,7 +1,8 @@
 /** Tries the cluster's settings with another release. */
 
 import type { Release } from '../../../../apiserver/scheme/releases.ts';
-import { type ApiServerSettings, apiServerSettings } from '../../../../config/apiserver/options.ts';
+import { apiServerSettings } from '../../../../config/apiserver/options.ts';
+import type { ApiServerSettings } from '../../../../config/apiserver/settings.ts';
 import { Settings } from '../../../../config/settings.ts';
 import { UsageError } from '../../../../config/usage-error.ts';
 import type { MasterMachine } from '../../state/directory.ts';
