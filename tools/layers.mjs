@@ -66,6 +66,7 @@ const MAY_IMPORT = {
   'fault-injection': ['base', 'io', 'proto', 'etcd-client', 'member', 'rpc', 'apiserver'],
   history: [...CORE, 'kube-client', 'config'],
   server: [...CORE, 'kube-client', 'config', 'history'],
+  setup: [...CORE, 'kube-client', 'config', 'history', 'server'],
   embed: [...CORE, 'kube-client', 'config', 'history', 'server', 'fault-injection'],
   'fault-search': [...CORE, 'kube-client', 'config', 'history', 'server', 'fault-injection', 'embed'],
   'fault-suite': ['base', 'io', 'apiserver', 'kube-client', 'config', 'fault-injection', 'fault-search'],
@@ -76,6 +77,7 @@ const MAY_IMPORT = {
     'config',
     'history',
     'server',
+    'setup',
     'fault-injection',
     'embed',
     'fault-search',
@@ -130,6 +132,7 @@ const MAY_IMPORT = {
     'config',
     'history',
     'server',
+    'setup',
     'fault-injection',
     'embed',
     'fault-search',
@@ -192,7 +195,7 @@ const SERVER_LEVELS = [
   ],
   ['master/start', 'master/recovery', 'declared-member.ts', 'standalone.ts'],
   ['master/status', 'master/adopt', 'backup'],
-  ['master/run', 'setup'],
+  ['master/run'],
   ['master-process'],
 ];
 

@@ -11,7 +11,7 @@ import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { addOutput, printLine } from './output.ts';
 
-const load = () => import('../../server/setup/commands.ts');
+const load = () => import('../../setup/commands.ts');
 
 const EXAMPLES = `
 Examples:
@@ -61,7 +61,7 @@ function updateCommand(exit: (code: number) => void): Command {
     );
   const given = addSettings(command, SETUP_UPDATE_FLAGS);
   return command.action(async () => {
-    const { update } = await import('../../server/setup/update/command.ts');
+    const { update } = await import('../../setup/update/command.ts');
     exit(await update(given, printLine));
   });
 }

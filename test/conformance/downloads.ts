@@ -8,8 +8,8 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import { messageOf } from '../../base/error-message.ts';
-import { checksumIn } from '../../server/setup/checksum.ts';
-import { readKey } from '../../server/setup/openpgp.ts';
+import { checksumIn } from '../../setup/checksum.ts';
+import { readKey } from '../../setup/openpgp.ts';
 import {
   COMPONENTS,
   downloadsOf,

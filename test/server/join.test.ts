@@ -51,7 +51,7 @@ import { findUnlimitedTokens } from '../../server/master/status/tokens.ts';
 import { type RunningMember, runMember } from '../../server/member/run.ts';
 import { removeMember } from '../../server/membership/remove.ts';
 import { createLogger } from '../../server/process/log.ts';
-import { assertSupportedReleases } from '../../server/setup/update/releases.ts';
+import { assertSupportedReleases } from '../../setup/update/releases.ts';
 import { eventually } from '../kit/wait.ts';
 import { rangeOf } from '../kit/writers.ts';
 

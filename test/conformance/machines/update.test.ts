@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { RECORD_FILE } from '../../../server/setup/places.ts';
+import { RECORD_FILE } from '../../../setup/places.ts';
 import { clientAt } from '../../kit/cluster.ts';
 import { releaseTest } from '../../kit/release-test.ts';
 import { IS_RELEASE_RUN, variants } from '../../kit/variants.ts';

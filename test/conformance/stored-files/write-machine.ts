@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LEARNED_SERVERS, RECORD_FILE } from '../../../server/setup/places.ts';
+import { LEARNED_SERVERS, RECORD_FILE } from '../../../setup/places.ts';
 import { eventually } from '../../kit/wait.ts';
 import { WAIT } from '../machines/application.ts';
 import { buildPackage, inContainer } from '../machines/package.ts';

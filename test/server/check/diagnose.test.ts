@@ -9,7 +9,7 @@ import { chooseNodes, podProbes } from '../../../server/check/plan.ts';
 import { parseResults } from '../../../server/check/scripts.ts';
 import { formatReport } from '../../../server/check/text.ts';
 import type { NodeState } from '../../../server/nodes/node-state.ts';
-import { describeAwaitedPod, findLoggedError } from '../../../server/setup/readiness.ts';
+import { describeAwaitedPod, findLoggedError } from '../../../setup/readiness.ts';
 
 const nodeOf = (name: string, change: Partial<NodeState> = {}): NodeState => ({
   name,
