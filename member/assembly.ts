@@ -37,7 +37,7 @@ import {
 import { DEFAULT_AUTH } from './config.ts';
 import type { MemberContext } from './context.ts';
 import type { Driver } from './driver.ts';
-import { LineageKeeper } from './lineage/keeper.ts';
+import { GenerationKeeper } from './generation/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { FollowerLog } from './log/follower-log.ts';
@@ -73,7 +73,7 @@ export class MemberAssembly implements MemberContext {
   readonly peers: Peers;
   readonly removalReports: RemovalReports;
   readonly founding: Founding;
-  readonly keeper: LineageKeeper;
+  readonly keeper: GenerationKeeper;
   readonly startElection: StartElection | undefined;
   readonly snapshots: SnapshotReceiver;
   readonly snapshotSender: SnapshotSender;
@@ -104,7 +104,7 @@ export class MemberAssembly implements MemberContext {
     this.clientActivity = new ClientActivity();
     this.reads = makeReads(this);
     this.founding = makeFounding(this);
-    this.keeper = new LineageKeeper(member, this.founding);
+    this.keeper = new GenerationKeeper(member, this.founding);
     this.peers = makePeers(this);
     this.removalReports = makeRemovalReports(this);
     this.proposals = makeProposals(this);

@@ -13,7 +13,7 @@ import type { LinearizableReads } from './clients/linearizable-reads.ts';
 import type { Proposals } from './clients/proposals.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import type { Driver } from './driver.ts';
-import type { LineageKeeper } from './lineage/keeper.ts';
+import type { GenerationKeeper } from './generation/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
 import type { FollowerLog } from './log/follower-log.ts';
@@ -56,7 +56,7 @@ export interface MemberComponents extends MemberFoundation {
 
   readonly peers: Peers;
   readonly removalReports: RemovalReports;
-  readonly keeper: LineageKeeper;
+  readonly keeper: GenerationKeeper;
   readonly founding: Founding;
   /** Undefined for a member that waits for the election timeout. */
   readonly startElection: StartElection | undefined;

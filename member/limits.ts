@@ -19,8 +19,8 @@ export const MEMBER_LIMITS = {
   requestTimeoutMs: 5000,
   /** A member without a leader for this many election timeouts no longer counts its cluster as running. */
   interruptionElections: 15,
-  /** Maximum number of forks in a lineage, and of successors that it has outlived. The oldest go. */
-  lineageIds: 64,
+  /** Maximum number of forks in a generation, and of successors that it has outlived. The oldest go. */
+  generationIds: 64,
   /** Clusters that began less than this apart are ordered by their IDs, because ages are inexact on arrival. */
   sameTimeMs: 1000,
   /** Maximum number of callers' statuses that a declared member keeps between two rounds. The oldest go. */

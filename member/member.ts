@@ -24,10 +24,10 @@ import type { WatchService } from './clients/watch-service.ts';
 import type { MemberFoundation } from './components.ts';
 import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from './config.ts';
 import type { MemberContext } from './context.ts';
+import type { GenerationKeeper } from './generation/keeper.ts';
 import { handOver, moveLeader } from './hand-over.ts';
 import { announceStart, stopComponents } from './lifecycle.ts';
 import { MEMBER_LIMITS } from './limits.ts';
-import type { LineageKeeper } from './lineage/keeper.ts';
 import type { LocalMember } from './local-member.ts';
 import { DiskWatch } from './log/disk-watch.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-sender.ts';
@@ -158,7 +158,7 @@ export class Member implements LocalMember {
   }
 
   /** What the cluster descends from, and since when it has had a quorum. */
-  get keeper(): LineageKeeper {
+  get keeper(): GenerationKeeper {
     return this.#context.keeper;
   }
 

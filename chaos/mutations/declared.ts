@@ -62,7 +62,7 @@ export const DECLARED_MUTATIONS: readonly Mutation[] = [
   plantInSequences('forced-member-continues', {
     story: 'a forced member stays ready beside a majority that ran throughout',
     file: 'server/declared/other-clusters.js',
-    find: 'foreign.lineage.outlived.includes(generationOf(own))',
+    find: 'foreign.generation.outlived.includes(generationIdOf(own))',
     replace: 'false',
   }),
   plantInSequences('advice-omits-undeclared', {

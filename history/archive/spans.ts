@@ -3,7 +3,7 @@ import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { listIndexed } from '../../backup/index/listing.ts';
 import { type SpanPart, spanPartsOf } from '../../backup/index/runs.ts';
-import { isOfStore } from '../../backup/mirror-lineage.ts';
+import { isOfStore } from '../../backup/mirror-timelines.ts';
 import { isRecorded } from '../../backup/recorded.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { ArchivedSpan, PastArchive, Span } from '../span.ts';
@@ -33,18 +33,18 @@ export function pastArchive(archive: Archive): PastArchive {
       if ((timeline ?? own) === undefined && timelines.length > 0)
         throw new ArchiveError('FOREIGN', 'it belongs to another cluster');
       if (chosen === undefined) return [];
-      const spans = await listSpans(archive, timeline === undefined ? lineageOf(chosen, timelines) : [chosen]);
+      const spans = await listSpans(archive, timeline === undefined ? withParents(chosen, timelines) : [chosen]);
       return spans.map((span) => ({ ...span, isOfOtherTimeline: chosen !== own }));
     },
   };
 }
 
-/** Returns the spans of a lineage, oldest first, for one request. Errors: ArchiveError. */
-export async function listSpans(archive: Archive, lineage: readonly Timeline[]): Promise<readonly ArchivedSpan[]> {
+/** Returns the spans of a timeline and its parents, oldest first, for one request. Errors: ArchiveError. */
+export async function listSpans(archive: Archive, continued: readonly Timeline[]): Promise<readonly ArchivedSpan[]> {
   const loader = new SpanLoader(archive, replaySpace());
   const cache = new IndexCache();
   const listed: (readonly ArchivedSpan[])[] = [];
-  await forEachBounded([...lineage.entries()], LISTINGS_AT_ONCE, async ([i, timeline]) => {
+  await forEachBounded([...continued.entries()], LISTINGS_AT_ONCE, async ([i, timeline]) => {
     const replay = async (part: SpanPart, signal: AbortSignal): Promise<Span> =>
       loader.open({ ...part, listing: await archive.list(timeline, () => part.base) }, signal);
     listed[i] = isRecorded(timeline)
@@ -66,13 +66,13 @@ export async function listSpans(archive: Archive, lineage: readonly Timeline[]):
  * Returns a timeline, and then those of its cluster's earlier generations from which its data came. An earlier copy of
  * a followed etcd is not among them: after a rollback, its revisions name other states.
  */
-export function lineageOf(timeline: Timeline, all: readonly Timeline[]): readonly Timeline[] {
+export function withParents(timeline: Timeline, all: readonly Timeline[]): readonly Timeline[] {
   const earlier = all.filter(({ number }) => number < timeline.number);
   // Pruning deletes whole timelines of a recording.
   const parent =
     earlier.find(({ number }) => number === timeline.parent) ?? (isRecorded(timeline) ? earlier.at(-1) : undefined);
   const isContinued = parent?.cluster === timeline.cluster && parent.generation !== timeline.generation;
-  return [timeline, ...(isContinued ? lineageOf(parent, all) : [])];
+  return [timeline, ...(isContinued ? withParents(parent, all) : [])];
 }
 
 function spansOf<Listed extends Listing>(

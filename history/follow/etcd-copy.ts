@@ -4,7 +4,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Archive, ORIGIN_ROW } from '../../backup/archive.ts';
 import { headOf } from '../../backup/chains.ts';
-import { copyName, findParent } from '../../backup/mirror-lineage.ts';
+import { copyName, findParent } from '../../backup/mirror-timelines.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Logger } from '../../io/interfaces.ts';

@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { Mirror } from '../../backup/mirror.ts';
-import { copyName } from '../../backup/mirror-lineage.ts';
 import { MirrorSource } from '../../backup/mirror-source.ts';
+import { copyName } from '../../backup/mirror-timelines.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { connectGrpcClient, connectKvClient } from '../../etcd-client/grpc-client.ts';

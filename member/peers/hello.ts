@@ -26,7 +26,7 @@ export interface PeerIdentity {
   readonly clusterFormat: () => number;
   /** Returns the founding that the member's data derives from. If unset, none is recorded. */
   readonly founding?: () => FoundingRecord;
-  readonly descent?: () => Pick<PeerHello, 'lineage' | 'quorum'>;
+  readonly descent?: () => Pick<PeerHello, 'generation' | 'quorum'>;
 }
 
 /** Returns the first frame of a connection. `to` is 0 if the receiver's id is not known yet. */
@@ -46,7 +46,7 @@ export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
     addresses,
     protocolRevision,
     incarnation,
-    lineage: undefined,
+    generation: undefined,
     quorum: undefined,
     ...self.descent?.(),
   };
@@ -76,11 +76,12 @@ export function isJoining(hello: PeerHello): boolean {
 
 /**
  * Returns the refusal of a sender that is older than the previous release. Of the releases with the previous revision,
- * only 0.7.0 sends a lineage. A process that is not a running member sends neither that nor addresses in any release.
+ * only 0.7.0 sends a generation. In no release does a process that is not a running member send that or addresses.
  */
-export function releaseRefusalOf({ from, protocolRevision, addresses, lineage }: PeerHello): string | undefined {
-  const hasLineage = lineage !== undefined || addresses.length === 0;
-  if (protocolRevision > PREVIOUS_REVISION || (protocolRevision === PREVIOUS_REVISION && hasLineage)) return undefined;
+export function releaseRefusalOf({ from, protocolRevision, addresses, generation }: PeerHello): string | undefined {
+  const hasGeneration = generation !== undefined || addresses.length === 0;
+  if (protocolRevision > PREVIOUS_REVISION || (protocolRevision === PREVIOUS_REVISION && hasGeneration))
+    return undefined;
   const sender = from === 0n ? 'the peer' : `member ${hex(from)}`;
   return `${sender} runs a release of Keelson before ${PREVIOUS_RELEASE}, which cannot run beside this one. Install ${PREVIOUS_RELEASE} first on each member that has no leader, and stop no other until those are ready`;
 }

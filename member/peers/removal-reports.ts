@@ -1,7 +1,7 @@
 /**
  * Decides whether a member obeys a peer that reports its removal. A peer that has forced a new cluster reports the same
- * as one that has applied a committed removal, although a majority may still run without it. Its lineage tells the two
- * apart.
+ * as one that has applied a committed removal, although a majority may still run without it. Its generation
+ * distinguishes the two.
  */
 
 import type { MemberId } from '../../base/brand.ts';
@@ -9,13 +9,13 @@ import type { PeerHello } from '../../proto/gen/peer.ts';
 import { voteResult } from '../../raft/quorum.ts';
 import type { Message } from '../../raft/types.ts';
 import { pause } from '../clients/deadline.ts';
-import type { LineageKeeper } from '../lineage/keeper.ts';
-import { lineageFromWire } from '../lineage/lineage.ts';
+import { generationFromWire } from '../generation/generation.ts';
+import type { GenerationKeeper } from '../generation/keeper.ts';
 import type { LocalMember } from '../local-member.ts';
 import { hasSplitOff, markSplitOff } from '../start/removed.ts';
 
 interface Parts {
-  readonly keeper: LineageKeeper;
+  readonly keeper: GenerationKeeper;
   readonly onRemoved: () => void;
   /** Called once for a peer whose report the member rejects. */
   readonly onSplitOff: (peer: MemberId) => void;
@@ -73,11 +73,11 @@ export class RemovalReports {
       });
   }
 
-  #forkIn({ lineage }: PeerHello): Fork {
+  #forkIn({ generation }: PeerHello): Fork {
     const { io, times } = this.#member;
-    const { forks, beganMs } = lineageFromWire(lineage, io.clock.wallMs());
+    const { forks, beganMs } = generationFromWire(generation, io.clock.wallMs());
     const id = forks.at(-1)?.id;
-    const isKnown = id === undefined || this.#parts.keeper.lineage.forks.some((fork) => fork.id === id);
+    const isKnown = id === undefined || this.#parts.keeper.generation.forks.some((fork) => fork.id === id);
     return isKnown ? { id: undefined, beganMs: io.clock.wallMs() - times.electionMs } : { id, beganMs };
   }
 
@@ -110,7 +110,7 @@ export class RemovalReports {
     const member = this.#member;
     const { io, config, times } = member;
     const { keeper } = this.#parts;
-    const hasOutlived = (): boolean => id !== undefined && keeper.lineage.outlived.includes(id);
+    const hasOutlived = (): boolean => id !== undefined && keeper.generation.outlived.includes(id);
     const mustStop = (): boolean => !hasOutlived() && keeper.judge(beganMs) === 'stop';
     const wasRunning = !mustStop();
     if (!wasRunning) this.#abstainsFor.add(peer);

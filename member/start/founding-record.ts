@@ -4,7 +4,7 @@ import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
 import type { PeerFork, PeerFounding } from '../../proto/gen/peer.ts';
-import { type Lineage, lineageToWire, UNKNOWN_LINEAGE } from '../lineage/lineage.ts';
+import { generationToWire, type MemberGeneration, UNKNOWN_GENERATION } from '../generation/generation.ts';
 
 /** The incarnation of a directory whose cluster is not founded yet. Its member neither votes nor serves. */
 export const NOT_FOUNDED = 0n;
@@ -23,7 +23,7 @@ export interface FoundingRecord {
   readonly incarnation: bigint;
   /** The directory id of each founder; empty if the incarnation is UNRECORDED. */
   readonly founders: ReadonlyMap<MemberId, bigint>;
-  readonly lineage: Lineage;
+  readonly generation: MemberGeneration;
 }
 
 /** The record assumed for a directory that has none. */
@@ -31,7 +31,7 @@ export const NO_RECORD: FoundingRecord = {
   directory: 0n,
   incarnation: UNRECORDED,
   founders: new Map(),
-  lineage: UNKNOWN_LINEAGE,
+  generation: UNKNOWN_GENERATION,
 };
 
 /** Returns the record for a founder's new directory. */
@@ -67,21 +67,21 @@ export async function readFounding(disk: Disk, dataDir: string): Promise<Foundin
   if (directory === undefined || incarnation === undefined) throw notARecord(path);
   const originMs = Number(ids.get('restored') ?? ids.get('founded') ?? 0);
   const beganMs = Number(ids.get('began') ?? 0);
-  const lineage = { isRestored: ids.has('restored'), originMs, forks, beganMs, outlived };
-  return { directory, incarnation, founders, lineage };
+  const generation = { isRestored: ids.has('restored'), originMs, forks, beganMs, outlived };
+  return { directory, incarnation, founders, generation };
 }
 
 /** Durably writes the record. A reader skips the lines that it does not know, if a number follows the name. */
 export async function keepFounding(disk: Disk, dataDir: string, record: FoundingRecord): Promise<void> {
-  const { directory, incarnation, founders, lineage } = record;
+  const { directory, incarnation, founders, generation } = record;
   const lines = [
     `directory ${directory.toString(16)}`,
     `incarnation ${incarnation.toString(16)}`,
     ...[...founders].map(([member, its]) => `founder ${member.toString(16)} ${its.toString(16)}`),
-    `${lineage.isRestored ? 'restored' : 'founded'} ${lineage.originMs.toString(16)}`,
-    `began ${lineage.beganMs.toString(16)}`,
-    ...lineage.forks.map(({ id, revision }) => `fork ${id.toString(16)} ${revision.toString(16)}`),
-    ...lineage.outlived.map((id) => `outlived ${id.toString(16)}`),
+    `${generation.isRestored ? 'restored' : 'founded'} ${generation.originMs.toString(16)}`,
+    `began ${generation.beganMs.toString(16)}`,
+    ...generation.forks.map(({ id, revision }) => `fork ${id.toString(16)} ${revision.toString(16)}`),
+    ...generation.outlived.map((id) => `outlived ${id.toString(16)}`),
   ];
   await disk.writeFileAtomically(pathOf(dataDir), utf8Bytes(`${lines.join('\n')}\n`));
 }
@@ -89,8 +89,8 @@ export async function keepFounding(disk: Disk, dataDir: string, record: Founding
 /** Converts a record to its wire form. */
 export function foundingToWire(record: FoundingRecord, wallMs: number): PeerFounding {
   const { directory, incarnation } = record;
-  const lineage = lineageToWire(record.lineage, wallMs);
-  return { directory, incarnation, founders: foundersToWire(record), hasTakenPart: true, lineage };
+  const generation = generationToWire(record.generation, wallMs);
+  return { directory, incarnation, founders: foundersToWire(record), hasTakenPart: true, generation };
 }
 
 export function foundersToWire({ founders }: FoundingRecord): PeerFounding['founders'] {

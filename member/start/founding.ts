@@ -4,8 +4,8 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { PeerFounding } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
+import { beginGeneration, type MemberGeneration } from '../generation/generation.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
-import { beginLineage, type Lineage } from '../lineage/lineage.ts';
 import { type FoundingRecord, foundersFromWire, foundingToWire, NOT_FOUNDED, randomId } from './founding-record.ts';
 
 export interface FoundingOptions {
@@ -99,11 +99,11 @@ export class Founding {
     return this.#record;
   }
 
-  /** Changes the lineage of a founded cluster, durably and in the order of the calls. Errors: DiskError. */
-  amend(change: (own: Lineage) => Lineage): Promise<void> {
+  /** Changes the generation of a founded cluster, durably and in the order of the calls. Errors: DiskError. */
+  amend(change: (own: MemberGeneration) => MemberGeneration): Promise<void> {
     const amended = this.#amended.then(async () => {
-      const record = { ...this.#record, lineage: change(this.#record.lineage) };
-      if (record.lineage === this.#record.lineage || !this.isFounded || this.#isStopped) return;
+      const record = { ...this.#record, generation: change(this.#record.generation) };
+      if (record.generation === this.#record.generation || !this.isFounded || this.#isStopped) return;
       await this.#options.keep(record);
       this.#record = record;
     });
@@ -111,7 +111,7 @@ export class Founding {
     return amended;
   }
 
-  /** Resolves when no change of the lineage is being written. */
+  /** Resolves when no change of the generation is being written. */
   get amended(): Promise<unknown> {
     return this.#amended;
   }
@@ -203,8 +203,8 @@ export class Founding {
     const { clock, keep, others, ask, onFounded, onFailure } = this.#options;
     this.#isSettled = true;
     this.#cancelTimer();
-    const lineage = beginLineage(clock.wallMs(), { isRestored: false });
-    const record = { ...founding, directory: this.#record.directory, lineage };
+    const generation = beginGeneration(clock.wallMs(), { isRestored: false });
+    const record = { ...founding, directory: this.#record.directory, generation };
     try {
       await keep(record);
     } catch (error) {

@@ -5,8 +5,8 @@ import type { Member, MemberListResponse } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_FOUNDING } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
+import { generationFromWire } from '../generation/generation.ts';
 import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
-import { lineageFromWire } from '../lineage/lineage.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { PeerDialog } from '../peers/dialog.ts';
@@ -173,8 +173,8 @@ async function askForMembers(address: string, config: MemberConfig, io: MemberIo
 async function askForFounding(address: string, config: MemberConfig, io: MemberIo): Promise<FoundingRecord> {
   const question = { case: 'founding', founding: EMPTY_PEER_FOUNDING } as const;
   const { founding } = resultOf(await askOnce(address, question, { config, io }), 'founding');
-  const lineage = lineageFromWire(founding.lineage, io.clock.wallMs());
-  return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding), lineage };
+  const generation = generationFromWire(founding.generation, io.clock.wallMs());
+  return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding), generation };
 }
 
 /** Makes one call over a temporary connection. Errors: StoreError, NetworkError. */

@@ -5,7 +5,7 @@ import { newerFormat } from '../../storage/machine/create.ts';
 import { openWal } from '../../storage/wal/open.ts';
 import type { WalObserver } from '../../storage/wal/segmented-wal.ts';
 import type { MemberConfig } from '../config.ts';
-import { forkLineage } from '../lineage/lineage.ts';
+import { forkGeneration } from '../generation/generation.ts';
 import type { MemberIo } from '../member-io.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import { type FoundingRecord, keepFounding, NO_RECORD, NOT_FOUNDED, readFounding } from './founding-record.ts';
@@ -110,8 +110,8 @@ async function aloneIfForced(config: MemberConfig, io: MemberIo, opened: OpenedM
   let { founding } = opened;
   const recordFork = async (revision: number): Promise<void> => {
     if (opened.isFounding) return;
-    const lineage = forkLineage(founding.lineage, { member: self, revision, wallMs: io.clock.wallMs() });
-    founding = { ...founding, lineage };
+    const generation = forkGeneration(founding.generation, { member: self, revision, wallMs: io.clock.wallMs() });
+    founding = { ...founding, generation };
     await keepFounding(io.disk, config.dataDir, founding);
   };
   const raftState = await forceNewCluster({ ...opened, self, backend: opened.backends.backend, recordFork });

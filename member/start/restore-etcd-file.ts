@@ -7,7 +7,7 @@ import { assertDigest, databaseBytes, digestOf } from '../../storage/etcd-file/d
 import { type Imported, type ImportOptions, importRows } from '../../storage/etcd-file/import.ts';
 import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
-import { beginLineage } from '../lineage/lineage.ts';
+import { beginGeneration } from '../generation/generation.ts';
 import type { MemberIo } from '../member-io.ts';
 import { loadingMeter } from '../progress.ts';
 import { classifyDirectory, type DirectoryKind } from './classify-directory.ts';
@@ -89,8 +89,8 @@ export async function foundWithRows<T>(config: MemberConfig, io: MemberIo, load:
   const { wal, backends } = await openMember(config, io, { clock: io.clock, synced: () => undefined });
   try {
     // The cluster id already identifies the initial state, so the founding protocol is not needed.
-    const lineage = beginLineage(io.clock.wallMs(), { isRestored: true });
-    await keepFounding(io.disk, config.dataDir, { ...NO_RECORD, lineage });
+    const generation = beginGeneration(io.clock.wallMs(), { isRestored: true });
+    await keepFounding(io.disk, config.dataDir, { ...NO_RECORD, generation });
     return await load(backends.backend);
   } finally {
     await wal.close();

@@ -209,10 +209,10 @@ export interface PeerHello {
   readonly addresses: readonly string[];
   readonly protocolRevision: number;
   readonly incarnation: bigint;
-  readonly lineage: PeerLineage | undefined;
+  readonly generation: PeerGeneration | undefined;
   readonly quorum: PeerQuorum | undefined;
 }
-export const EMPTY_PEER_HELLO: PeerHello = { clusterId: 0n, from: 0n, to: 0n, protocolVersion: 0, serverVersion: '', removed: false, commandFormat: 0, addresses: [], protocolRevision: 0, incarnation: 0n, lineage: undefined, quorum: undefined };
+export const EMPTY_PEER_HELLO: PeerHello = { clusterId: 0n, from: 0n, to: 0n, protocolVersion: 0, serverVersion: '', removed: false, commandFormat: 0, addresses: [], protocolRevision: 0, incarnation: 0n, generation: undefined, quorum: undefined };
 export function encodePeerHello(message: PeerHello): Uint8Array {
   return encode(message, writePeerHello);
 }
@@ -232,9 +232,9 @@ export function writePeerHello(w: Writer, m: PeerHello): void {
   }
   if (m.protocolRevision !== 0) w.uint32(72, m.protocolRevision);
   if (m.incarnation !== 0n) w.bigint(80, m.incarnation);
-  if (m.lineage !== undefined) {
+  if (m.generation !== undefined) {
     const start = w.open(90);
-    writePeerLineage(w, m.lineage);
+    writePeerGeneration(w, m.generation);
     w.close(start);
   }
   if (m.quorum !== undefined) {
@@ -255,7 +255,7 @@ export function readPeerHello(r: Reader): PeerHello {
   const addresses: string[] = [];
   let protocolRevision = 0;
   let incarnation = 0n;
-  let lineage: PeerLineage | undefined;
+  let generation: PeerGeneration | undefined;
   let quorum: PeerQuorum | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
@@ -291,7 +291,7 @@ export function readPeerHello(r: Reader): PeerHello {
         break;
       case 90: {
         const outer = r.enter();
-        lineage = readPeerLineage(r);
+        generation = readPeerGeneration(r);
         r.leave(outer);
         break;
       }
@@ -305,24 +305,24 @@ export function readPeerHello(r: Reader): PeerHello {
         r.skip(tag, 'PeerHello', KNOWN_PEER_HELLO);
     }
   }
-  return { clusterId, from, to, protocolVersion, serverVersion, removed, commandFormat, addresses, protocolRevision, incarnation, lineage, quorum };
+  return { clusterId, from, to, protocolVersion, serverVersion, removed, commandFormat, addresses, protocolRevision, incarnation, generation, quorum };
 }
 
-export interface PeerLineage {
+export interface PeerGeneration {
   readonly isRestored: boolean;
   readonly originAgeMs: number;
   readonly forks: readonly PeerFork[];
   readonly ageMs: number;
   readonly outlived: readonly bigint[];
 }
-export const EMPTY_PEER_LINEAGE: PeerLineage = { isRestored: false, originAgeMs: 0, forks: [], ageMs: 0, outlived: [] };
-export function encodePeerLineage(message: PeerLineage): Uint8Array {
-  return encode(message, writePeerLineage);
+export const EMPTY_PEER_GENERATION: PeerGeneration = { isRestored: false, originAgeMs: 0, forks: [], ageMs: 0, outlived: [] };
+export function encodePeerGeneration(message: PeerGeneration): Uint8Array {
+  return encode(message, writePeerGeneration);
 }
-export function decodePeerLineage(bytes: Uint8Array): PeerLineage {
-  return decode(bytes, readPeerLineage);
+export function decodePeerGeneration(bytes: Uint8Array): PeerGeneration {
+  return decode(bytes, readPeerGeneration);
 }
-export function writePeerLineage(w: Writer, m: PeerLineage): void {
+export function writePeerGeneration(w: Writer, m: PeerGeneration): void {
   if (m.isRestored) w.bool(8, m.isRestored);
   if (m.originAgeMs !== 0) w.uint64(16, m.originAgeMs);
   for (const item of m.forks) {
@@ -337,8 +337,8 @@ export function writePeerLineage(w: Writer, m: PeerLineage): void {
     w.close(start);
   }
 }
-const KNOWN_PEER_LINEAGE: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
-export function readPeerLineage(r: Reader): PeerLineage {
+const KNOWN_PEER_GENERATION: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
+export function readPeerGeneration(r: Reader): PeerGeneration {
   let isRestored = false;
   let originAgeMs = 0;
   const forks: PeerFork[] = [];
@@ -371,7 +371,7 @@ export function readPeerLineage(r: Reader): PeerLineage {
         break;
       }
       default:
-        r.skip(tag, 'PeerLineage', KNOWN_PEER_LINEAGE);
+        r.skip(tag, 'PeerGeneration', KNOWN_PEER_GENERATION);
     }
   }
   return { isRestored, originAgeMs, forks, ageMs, outlived };
@@ -2327,9 +2327,9 @@ export interface PeerFounding {
   readonly incarnation: bigint;
   readonly founders: readonly PeerFounder[];
   readonly hasTakenPart: boolean;
-  readonly lineage: PeerLineage | undefined;
+  readonly generation: PeerGeneration | undefined;
 }
-export const EMPTY_PEER_FOUNDING: PeerFounding = { directory: 0n, incarnation: 0n, founders: [], hasTakenPart: false, lineage: undefined };
+export const EMPTY_PEER_FOUNDING: PeerFounding = { directory: 0n, incarnation: 0n, founders: [], hasTakenPart: false, generation: undefined };
 export function encodePeerFounding(message: PeerFounding): Uint8Array {
   return encode(message, writePeerFounding);
 }
@@ -2345,9 +2345,9 @@ export function writePeerFounding(w: Writer, m: PeerFounding): void {
     w.close(start);
   }
   if (m.hasTakenPart) w.bool(32, m.hasTakenPart);
-  if (m.lineage !== undefined) {
+  if (m.generation !== undefined) {
     const start = w.open(42);
-    writePeerLineage(w, m.lineage);
+    writePeerGeneration(w, m.generation);
     w.close(start);
   }
 }
@@ -2357,7 +2357,7 @@ export function readPeerFounding(r: Reader): PeerFounding {
   let incarnation = 0n;
   const founders: PeerFounder[] = [];
   let hasTakenPart = false;
-  let lineage: PeerLineage | undefined;
+  let generation: PeerGeneration | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2377,7 +2377,7 @@ export function readPeerFounding(r: Reader): PeerFounding {
         break;
       case 42: {
         const outer = r.enter();
-        lineage = readPeerLineage(r);
+        generation = readPeerGeneration(r);
         r.leave(outer);
         break;
       }
@@ -2385,7 +2385,7 @@ export function readPeerFounding(r: Reader): PeerFounding {
         r.skip(tag, 'PeerFounding', KNOWN_PEER_FOUNDING);
     }
   }
-  return { directory, incarnation, founders, hasTakenPart, lineage };
+  return { directory, incarnation, founders, hasTakenPart, generation };
 }
 
 export interface PeerFounder {
@@ -2465,10 +2465,10 @@ export interface PeerStatus {
   readonly leader: bigint;
   readonly quorum: PeerQuorum | undefined;
   readonly founders: readonly PeerFounder[];
-  readonly lineage: PeerLineage | undefined;
+  readonly generation: PeerGeneration | undefined;
   readonly displacedId: bigint;
 }
-export const EMPTY_PEER_STATUS: PeerStatus = { isEmpty: false, clusterId: 0n, members: [], memberId: 0n, leader: 0n, quorum: undefined, founders: [], lineage: undefined, displacedId: 0n };
+export const EMPTY_PEER_STATUS: PeerStatus = { isEmpty: false, clusterId: 0n, members: [], memberId: 0n, leader: 0n, quorum: undefined, founders: [], generation: undefined, displacedId: 0n };
 export function encodePeerStatus(message: PeerStatus): Uint8Array {
   return encode(message, writePeerStatus);
 }
@@ -2495,9 +2495,9 @@ export function writePeerStatus(w: Writer, m: PeerStatus): void {
     writePeerFounder(w, item);
     w.close(start);
   }
-  if (m.lineage !== undefined) {
+  if (m.generation !== undefined) {
     const start = w.open(58);
-    writePeerLineage(w, m.lineage);
+    writePeerGeneration(w, m.generation);
     w.close(start);
   }
   if (m.displacedId !== 0n) w.bigint(72, m.displacedId);
@@ -2511,7 +2511,7 @@ export function readPeerStatus(r: Reader): PeerStatus {
   let leader = 0n;
   let quorum: PeerQuorum | undefined;
   const founders: PeerFounder[] = [];
-  let lineage: PeerLineage | undefined;
+  let generation: PeerGeneration | undefined;
   let displacedId = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
@@ -2547,7 +2547,7 @@ export function readPeerStatus(r: Reader): PeerStatus {
       }
       case 58: {
         const outer = r.enter();
-        lineage = readPeerLineage(r);
+        generation = readPeerGeneration(r);
         r.leave(outer);
         break;
       }
@@ -2558,7 +2558,7 @@ export function readPeerStatus(r: Reader): PeerStatus {
         r.skip(tag, 'PeerStatus', KNOWN_PEER_STATUS);
     }
   }
-  return { isEmpty, clusterId, members, memberId, leader, quorum, founders, lineage, displacedId };
+  return { isEmpty, clusterId, members, memberId, leader, quorum, founders, generation, displacedId };
 }
 
 export interface PeerMemberStatusRequest {}

@@ -212,7 +212,7 @@ function startArchiver(
 
 /** Gives a forced cluster timelines of its own, because the members that it has left may still write to theirs. */
 function followFork({ keeper }: Member): Pick<ArchiverOptions, 'writer'> {
-  const fork = keeper.lineage.forks.at(-1);
+  const fork = keeper.generation.forks.at(-1);
   return fork === undefined ? {} : { writer: () => ({ id: `fork-${fork.id.toString(16)}`, parent: undefined }) };
 }
 

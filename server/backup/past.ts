@@ -5,7 +5,7 @@ import { findTimelines } from '../../backup/read/plan.ts';
 import { isSplit } from '../../backup/split.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { ArchiveReader } from '../../history/archive/reader.ts';
-import { lineageOf, listSpans } from '../../history/archive/spans.ts';
+import { listSpans, withParents } from '../../history/archive/spans.ts';
 import { keysUnder, type LastSpan } from '../../history/span.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { findStorage, type OutsideKnowledge } from './drill-objects.ts';
@@ -26,11 +26,11 @@ export async function openArchiveReader(archive: Archive, options: ReaderOptions
   const timelines = await findTimelines(archive);
   const candidates = named === undefined ? timelines : await findTimelines(archive, named);
   const timeline = candidates.findLast((each) => named !== undefined || !isSplit(each));
-  const lineage = timeline === undefined ? [] : named === undefined ? lineageOf(timeline, timelines) : [timeline];
-  const others = timelines.filter(({ number }) => !lineage.some((each) => each.number === number));
+  const continued = timeline === undefined ? [] : named === undefined ? withParents(timeline, timelines) : [timeline];
+  const others = timelines.filter(({ number }) => !continued.some((each) => each.number === number));
   const numbers = others.map(({ number }) => number).join(', ');
   const unread = others.length === 0 ? [] : [`other timelines are read only with --timeline: ${numbers}`];
-  const all = await listSpans(archive, lineage);
+  const all = await listSpans(archive, continued);
   const newest = all.at(-1);
   if (timeline === undefined || newest === undefined)
     throw new ArchiveError('OUT_OF_RANGE', ['the timeline has no base', ...unread].join('; '));

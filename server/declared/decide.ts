@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { type Checked, NO, unknown, yes } from '../../base/checked.ts';
 import { shell } from '../../base/shell-word.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import { type Observation, relate } from '../../member/lineage/relation.ts';
+import { type Observation, relate } from '../../member/generation/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { describeOutdated, isSameUrls } from '../membership/own-peer-urls.ts';

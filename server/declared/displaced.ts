@@ -1,7 +1,7 @@
 import { sleep } from '../../io/timers.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import { lineageToWire } from '../../member/lineage/lineage.ts';
-import type { Observation } from '../../member/lineage/relation.ts';
+import { generationToWire } from '../../member/generation/generation.ts';
+import type { Observation } from '../../member/generation/relation.ts';
 import { lockDirectories } from '../../member/start/data-directory.ts';
 import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { readIdentity } from './directory.ts';
@@ -64,13 +64,13 @@ export async function waitWhileDisplaced(found: Displacement, options: Displaced
   }
 }
 
-const displacedStatusOf = ({ status, lineage }: Observation, wallMs: number): PeerStatus => ({
+const displacedStatusOf = ({ status, generation }: Observation, wallMs: number): PeerStatus => ({
   ...status,
   memberId: 0n,
   displacedId: status.memberId,
   leader: 0n,
   quorum: undefined,
-  lineage: lineageToWire(lineage, wallMs),
+  generation: generationToWire(generation, wallMs),
 });
 
 const urlsOf = ({ status }: Observation): string => status.members.flatMap(({ peerURLs }) => peerURLs).join();

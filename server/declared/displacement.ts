@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
-import { withOutlived } from '../../member/lineage/lineage.ts';
+import { withOutlived } from '../../member/generation/generation.ts';
 import {
   commonRevision,
-  generationOf,
+  generationIdOf,
   type Observation,
   observationOf,
   relate,
-} from '../../member/lineage/relation.ts';
+} from '../../member/generation/relation.ts';
 import { decodePeerStatus, encodePeerStatus } from '../../proto/gen/peer.ts';
 import { isEntryOf, type Peer, runs } from './decide.ts';
 
@@ -69,15 +69,15 @@ export function findPrevailing(
 ): Observation | undefined {
   const observations = peers.flatMap(({ observation }) => observation ?? []);
   const mates = observations.filter((other) => relate(recorded, other) === 'same');
-  const outlived = mates.flatMap(({ lineage }) => lineage.outlived);
-  const own = { ...recorded, lineage: withOutlived(recorded.lineage, outlived) };
+  const outlived = mates.flatMap(({ generation }) => generation.outlived);
+  const own = { ...recorded, generation: withOutlived(recorded.generation, outlived) };
   const hasRunSince = (timeMs: number): boolean =>
     mates.some(({ status: { quorum, leader }, wallMs }) => leader && quorum && wallMs - quorum.ageMs <= timeMs);
   const prevails = (other: Observation): boolean => {
     const relation = relate(own, other);
-    if (relation === 'predecessor') return other.lineage.outlived.includes(generationOf(own));
+    if (relation === 'predecessor') return other.generation.outlived.includes(generationIdOf(own));
     if (relation !== 'successor') return relation === 'older';
-    return !own.lineage.outlived.includes(generationOf(other)) && !hasRunSince(other.lineage.beganMs);
+    return !own.generation.outlived.includes(generationIdOf(other)) && !hasRunSince(other.generation.beganMs);
   };
   return (
     observations.find(prevails) ??
@@ -118,11 +118,11 @@ export const describeJoining = (own: Observation, other: Observation): string =>
 
 /** Names the cluster of another member, and its relation to this member's. */
 export function describeOtherCluster({ own, foreign }: Displacement): string {
-  const began = foreign.lineage.forks.length > 0 ? 'recovered' : 'restored';
-  const hasOutlived = foreign.lineage.outlived.includes(generationOf(own));
+  const began = foreign.generation.forks.length > 0 ? 'recovered' : 'restored';
+  const hasOutlived = foreign.generation.outlived.includes(generationIdOf(own));
   const relation = {
     same: 'has the same data',
-    successor: `was ${began} at ${new Date(foreign.lineage.beganMs).toISOString()}`,
+    successor: `was ${began} at ${new Date(foreign.generation.beganMs).toISOString()}`,
     predecessor: hasOutlived ? 'has kept running since before this one began' : 'is the original of this one',
     older: 'has older data',
     newer: 'was founded later',

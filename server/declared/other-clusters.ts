@@ -3,7 +3,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { Declaration } from '../../config/member/declared-options.ts';
 import { sleep } from '../../io/timers.ts';
-import { generationOf, type Observation, observationOf, relate } from '../../member/lineage/relation.ts';
+import { generationIdOf, type Observation, observationOf, relate } from '../../member/generation/relation.ts';
 import type { Member } from '../../member/member.ts';
 import { isEntryOf } from './decide.ts';
 import { type Displacement, describeContinuing } from './displacement.ts';
@@ -68,11 +68,11 @@ async function judgeAll(
  */
 async function mustStop({ keeper }: Member, { own, foreign }: Displacement): Promise<boolean> {
   const relation = relate(own, foreign);
-  if (relation === 'predecessor') return foreign.lineage.outlived.includes(generationOf(own));
+  if (relation === 'predecessor') return foreign.generation.outlived.includes(generationIdOf(own));
   // Older data without a quorum serves nobody, and must not take the only working cluster down.
   if (relation === 'older') return foreign.status.leader !== 0n;
-  if (relation !== 'successor' || own.lineage.outlived.includes(generationOf(foreign))) return false;
-  const verdict = keeper.judge(foreign.lineage.beganMs);
-  if (verdict === 'continue' && (await keeper.confirmQuorum())) await keeper.outlive(generationOf(foreign));
+  if (relation !== 'successor' || own.generation.outlived.includes(generationIdOf(foreign))) return false;
+  const verdict = keeper.judge(foreign.generation.beganMs);
+  if (verdict === 'continue' && (await keeper.confirmQuorum())) await keeper.outlive(generationIdOf(foreign));
   return verdict === 'stop';
 }

@@ -6,7 +6,7 @@ import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { NetworkError } from '../../io/interfaces.ts';
 import { type InitialMember, peerAddressOf } from '../../member/config.ts';
-import { observationOf } from '../../member/lineage/relation.ts';
+import { observationOf } from '../../member/generation/relation.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import type { PeerQuestion, PeerResult } from '../../member/peers/calls.ts';
 import { PeerDialog } from '../../member/peers/dialog.ts';

@@ -4,7 +4,7 @@ import type { Declaration } from '../../config/member/declared-options.ts';
 import { DEFAULT_BUMP } from '../../config/snapshot-flags.ts';
 import { sleep } from '../../io/timers.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
-import { type Observation, observationOf, relate } from '../../member/lineage/relation.ts';
+import { type Observation, observationOf, relate } from '../../member/generation/relation.ts';
 import type { Member } from '../../member/member.ts';
 import type { Member as Entry } from '../../proto/gen/etcd.ts';
 import { waitFor } from '../host/wait.ts';

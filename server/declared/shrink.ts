@@ -3,7 +3,7 @@ import { createFailure } from '../../config/usage-error.ts';
 import { statusOf } from '../../etcd-client/status.ts';
 import { sleep } from '../../io/timers.ts';
 import type { InitialMember } from '../../member/config.ts';
-import { relate } from '../../member/lineage/relation.ts';
+import { relate } from '../../member/generation/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { pending, waitFor } from '../host/wait.ts';
 import { formatMember } from '../membership/steps.ts';

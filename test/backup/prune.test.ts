@@ -10,7 +10,7 @@ import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { pruneRetention } from '../../config/backup-command-options.ts';
 import { BACKUP_PRUNE_FLAGS } from '../../config/backup-flags.ts';
 import { parseFlags } from '../../config/values.ts';
-import { lineageOf } from '../../history/archive/spans.ts';
+import { withParents } from '../../history/archive/spans.ts';
 import { pruneReport } from '../../server/backup/deletions.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { archiveOn } from './kit.ts';
@@ -160,6 +160,6 @@ test('the timelines of a recording age and thin out as one, so restarts do not g
     ['24: 1 0', '27: 1 0', '28: 1 60', '29: 1 60', '30: 1 60'],
   );
   assert.deepEqual(listings.flatMap(holesOf), []);
-  assert.deepEqual(lineageOf(timelines.at(-1) ?? assert.fail(), timelines), timelines.toReversed());
+  assert.deepEqual(withParents(timelines.at(-1) ?? assert.fail(), timelines), timelines.toReversed());
   assert.deepEqual(await planPruning(archive, retention, now), []);
 });

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { encryptionOf } from '../../apiserver/store/encryption/encryption.ts';
-import { copyName } from '../../backup/mirror-lineage.ts';
+import { copyName } from '../../backup/mirror-timelines.ts';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { diff, history, undelete } from '../../cli/past/commands.ts';

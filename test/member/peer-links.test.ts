@@ -14,7 +14,7 @@ import { createLinkChecks, PeerLink } from '../../member/peers/link.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import {
   decodePeerFrame,
-  EMPTY_PEER_LINEAGE,
+  EMPTY_PEER_GENERATION,
   encodePeerFrame,
   type PeerFrame,
   type PeerHello,
@@ -60,7 +60,7 @@ const JOINING = { clusterId: 0n, from: 0n, addresses: [] };
 const HELLOS: readonly (readonly [string, Partial<PeerHello>, RegExp | undefined])[] = [
   ['a member of this release', {}, undefined],
   ['a member of a later release', { protocolRevision: 6 }, undefined],
-  ['a member of 0.7.0', { protocolRevision: 4, lineage: EMPTY_PEER_LINEAGE }, undefined],
+  ['a member of 0.7.0', { protocolRevision: 4, generation: EMPTY_PEER_GENERATION }, undefined],
   ['a joining process of 0.7.0', { protocolRevision: 4, ...JOINING }, undefined],
   ['a member of 0.3.0 to 0.6.0', { protocolRevision: 4 }, TOO_OLD],
   ['a member of 0.2.0', { protocolRevision: 3 }, TOO_OLD],

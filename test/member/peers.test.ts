@@ -216,7 +216,7 @@ test('garbage on the peer port ends its connection and nothing else', { timeout:
     addresses: [],
     protocolRevision: 5,
     incarnation: 0n,
-    lineage: undefined,
+    generation: undefined,
     quorum: undefined,
   };
   const frame = (inner: PeerFrame['frame']): Buffer => Buffer.concat(framed(encodePeerFrame({ frame: inner })));

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { MemberConfig } from '../../member/config.ts';
-import { forkLineage, lineageToWire, UNKNOWN_LINEAGE } from '../../member/lineage/lineage.ts';
-import { type Observation, observationOf } from '../../member/lineage/relation.ts';
+import { forkGeneration, generationToWire, UNKNOWN_GENERATION } from '../../member/generation/generation.ts';
+import { type Observation, observationOf } from '../../member/generation/relation.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_STATUS, type PeerStatus } from '../../proto/gen/peer.ts';
 import { decide, describeSilent, type Peer, type StartState } from '../../server/declared/decide.ts';
@@ -120,14 +120,17 @@ test('a member that cannot join names the voter that is down, and the one that h
 
 test('the advice to keep waiting data never empties a volume that has it', () => {
   const members = ['a', 'b', 'c'].map((name, i) => entry(name, { ID: BigInt(i + 1) }));
-  const lineage = lineageToWire(forkLineage(UNKNOWN_LINEAGE, { member: 1n, revision: 5, wallMs: 1000 }), 2000);
+  const generation = generationToWire(
+    forkGeneration(UNKNOWN_GENERATION, { member: 1n, revision: 5, wallMs: 1000 }),
+    2000,
+  );
   const grown = members.map((member) => (member.name === 'a' ? member : { ...member, ID: member.ID + 10n }));
   const seen = (name: string, status: Partial<PeerStatus>): Peer => {
     const found = running(name, status);
     return { ...found, observation: observationOf(found.status as PeerStatus, 2000) };
   };
   const [own, mate] = [seen('b', { members }), seen('c', { members, memberId: 0n, displacedId: 3n })];
-  const foreign = seen('a', { members: grown, memberId: 1n, lineage });
+  const foreign = seen('a', { members: grown, memberId: 1n, generation });
   const pair = { own: own.observation as Observation, foreign: foreign.observation as Observation };
   const advice = describeDisplaced(pair, [foreign, mate], ['a', 'b', 'c']);
   assert.match(advice, /no quorum now; see the log of a\. To keep this data instead, start a with empty volumes/);

@@ -1,6 +1,6 @@
 import type { MemberId } from '../../../base/brand.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import { generationOf, observationOf } from '../../../member/lineage/relation.ts';
+import { generationIdOf, observationOf } from '../../../member/generation/relation.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Pod } from './pod.ts';
 
@@ -59,8 +59,8 @@ export class Ledger {
       };
       if ((this.heldBy(pod)?.id ?? member.id) !== member.id) this.discarders.push(pod.name);
       this.#held.set(pod, {
-        generation: generationOf(observation),
-        forks: observation.lineage.forks.length,
+        generation: generationIdOf(observation),
+        forks: observation.generation.forks.length,
         id: member.id,
         voters: member.machine.conf().voters,
         revision: member.machine.revision,
@@ -68,7 +68,7 @@ export class Ledger {
         volume: pod.volumesLost,
       });
       for (const { generation, id } of this.#held.values())
-        if (generation === generationOf(observation) && member.machine.isMemberRemoved(id as MemberId))
+        if (generation === generationIdOf(observation) && member.machine.isMemberRemoved(id as MemberId))
           this.#removed.add(`${generation} ${id}`);
     }
   }

@@ -9,7 +9,7 @@ import {
   describeGeneration,
   FIRST,
   type Generation,
-  type Lineage,
+  type KnownGenerations,
   merge,
   reconcile,
   supersedes,
@@ -54,7 +54,7 @@ export async function checkStart(host: GenerationHost, readStored: () => Promise
     return NOTHING;
   }
   const survey = await surveyOthers(host);
-  const { successors: marked = [] } = lineageOf(host);
+  const { successors: marked = [] } = knownOf(host);
   const findSuccessors = (): readonly Generation[] => {
     const own = survey.known.reduce(merge, generationOf(host));
     return [...marked, ...survey.known].filter((other) => threatens(other, own));
@@ -68,14 +68,14 @@ export async function checkStart(host: GenerationHost, readStored: () => Promise
   }
   const successors = findSuccessors();
   if (successors.length > 0) throw await fenceSelf(host, successors, survey.peers);
-  if (marked.length > 0 || lineageOf(host).generation !== undefined)
+  if (marked.length > 0 || knownOf(host).generation !== undefined)
     await keep(host, { generation: survey.known.reduce(merge, generationOf(host)), successors: undefined });
   return survey;
 }
 
 /** Asks the master's peers, the former masters and the archive. The first sign that its cluster runs ends the wait. */
 async function surveyOthers(host: GenerationHost): Promise<Survey> {
-  const { successors } = lineageOf(host);
+  const { successors } = knownOf(host);
   const own = generationOf(host);
   const isOwnCluster = ({ generation, hasQuorum }: Peer): boolean => hasQuorum && generation.id === own.id;
   const urls = new Set([...host.record().others, ...formerUrlsOf(host)]);
@@ -136,7 +136,7 @@ export async function synchronize(
   { mayWrite }: { readonly mayWrite: boolean },
 ): Promise<void> {
   const stored = await readGeneration(kv);
-  const generation = reconcile(stored.generation, lineageOf(host).generation);
+  const generation = reconcile(stored.generation, knownOf(host).generation);
   await keep(host, { generation });
   if (mayWrite && !isDeepStrictEqual(generation, stored.generation)) await writeGeneration(kv, generation, stored);
 }
@@ -147,10 +147,10 @@ export function formerUrlsOf(host: GenerationHost): readonly string[] {
   return generationOf(host).formerUrls.filter((url) => url !== clientUrl && !others.includes(url));
 }
 
-export const generationOf = (host: GenerationHost): Generation => lineageOf(host).generation ?? FIRST;
+export const generationOf = (host: GenerationHost): Generation => knownOf(host).generation ?? FIRST;
 
-const lineageOf = (host: GenerationHost): Lineage => host.record().lineage ?? {};
+const knownOf = (host: GenerationHost): KnownGenerations => host.record().lineage ?? {};
 
-/** Changes the master's lineage durably. */
-export const keep = (host: GenerationHost, change: Lineage): Promise<void> =>
-  host.updateRecord({ lineage: { ...lineageOf(host), ...change } });
+/** Changes the master's record of generations durably. */
+export const keep = (host: GenerationHost, change: KnownGenerations): Promise<void> =>
+  host.updateRecord({ lineage: { ...knownOf(host), ...change } });

@@ -12,7 +12,7 @@ import { writeCopy } from '../settings/local.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { createDamageError, writeChecked } from '../state/checked-files.ts';
 import { hasStore, type MasterMachine } from '../state/directory.ts';
-import type { Lineage } from '../state/generation/generation.ts';
+import type { KnownGenerations } from '../state/generation/generation.ts';
 import { digestOf, REPLACE_PKI, replaceAuthorities } from '../state/keys/authorities.ts';
 import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
 import { findCutOff, findResponding } from './alone.ts';
@@ -25,13 +25,13 @@ import type { GenerationPlan } from './plan.ts';
 import { planForDirectory } from './prepare.ts';
 
 /**
- * Begins the generation of a restored directory, or of an interrupted recovery, and returns the master's lineage.
+ * Begins the generation of a restored directory, or of an interrupted recovery, and returns the known generations.
  * Errors: UsageError if the master would not start, before anything is changed; ExitError; StoreError; DiskError.
  */
 export async function beginAtStart(
   master: StoppedMaster,
   { given, print }: { readonly given: Settings; readonly print: (line: string) => void },
-): Promise<Lineage | undefined> {
+): Promise<KnownGenerations | undefined> {
   const { machine, record } = master;
   const { state, kubeadm, lineage } = record;
   const isRestored = state === 'founding' && kubeadm === undefined && lineage?.generation === undefined;
@@ -93,11 +93,11 @@ const createInterruptedError = (finding: string, { machine, record }: StoppedMas
     { action: 'rejoin' },
   );
 
-/** Applies a plan to the only member of a cluster, and returns the lineage that the caller must record. */
+/** Applies a plan to the only member of a cluster, and returns the generations that the caller must record. */
 export async function applyPlan(
   plan: GenerationPlan,
   { machine, record, member }: StoppedMaster & { readonly member: IsolatedMember },
-): Promise<Lineage> {
+): Promise<KnownGenerations> {
   // Until an adoption is finished, the data and its revisions are etcd's.
   if (isOnEtcd(record.adoption)) return { generation: { ...plan.generation, firstRevision: undefined } };
   await placeTrust(plan, machine);

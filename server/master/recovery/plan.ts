@@ -8,7 +8,7 @@ import {
   FIRST,
   type Generation,
   isGeneration,
-  type Lineage,
+  type KnownGenerations,
   reconcile,
   resumeGeneration,
   supersedes,
@@ -48,7 +48,7 @@ export interface Source {
   readonly settings: ClusterSettings;
   /** The cluster's settings on the command line of a restored master. */
   readonly flags?: Changes | undefined;
-  readonly lineage?: Lineage | undefined;
+  readonly lineage?: KnownGenerations | undefined;
   /** Set if its member is connected to its peers with those keys, so that only a rotation can replace them. */
   readonly isConnected?: boolean;
 }
@@ -187,7 +187,7 @@ export function storedGeneration(records: Records): Generation {
 export const provenTimeline = (records: Records): string | undefined => PROOF.in(records)?.subject?.split(' ')[0];
 
 /** Returns the client URLs at which masters of the point or of its predecessors may run. */
-export function formerUrlsIn(records: Records, lineage: Lineage | undefined): readonly string[] {
+export function formerUrlsIn(records: Records, lineage: KnownGenerations | undefined): readonly string[] {
   // Release 0.3.0 records no client URL.
   const registered = [...registrationsIn(records)].flatMap(
     ([peerUrl, { clientUrl }]) => clientUrl ?? (peerUrl.endsWith(':2380') ? peerUrl.replace(/2380$/, '2379') : []),

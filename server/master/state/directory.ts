@@ -18,7 +18,7 @@ import {
   readTextIfAny,
   writeChecked,
 } from './checked-files.ts';
-import type { Lineage } from './generation/generation.ts';
+import type { KnownGenerations } from './generation/generation.ts';
 
 /** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
@@ -52,7 +52,8 @@ export interface MasterRecord {
   /** The last step that it has taken in an adopted cluster. */
   readonly adoption?: Step | undefined;
   readonly kubeadm?: KubeadmRecord;
-  readonly lineage?: Lineage | undefined;
+  /** The name of this field is part of the stored format. */
+  readonly lineage?: KnownGenerations | undefined;
 }
 
 /** The kubeadm master that a master has replaced. */

@@ -4,7 +4,7 @@ import type { Random } from '../../../../base/random.ts';
 import type { PlanChoices } from '../../../../config/recovery-flags.ts';
 import { GENERATION_LIMITS } from '../generation/limits.ts';
 
-/** One life of a cluster, from its founding, a restore or a recovery. */
+/** A cluster of masters since its bootstrap, a restore or a recovery. Members have their own form (member/generation). */
 export interface Generation {
   /** Unique among the clusters that share keys. It begins with the time, which orders IDs but decides nothing else. */
   readonly id: string;
@@ -29,7 +29,7 @@ export interface Generation {
 }
 
 /** What a master's record says about generations. */
-export interface Lineage {
+export interface KnownGenerations {
   /** A copy of the store's record, so that a start can be judged before the store is opened. */
   readonly generation?: Generation | undefined;
   /** The generations for which the master has fenced itself. */

@@ -1,11 +1,11 @@
-/** The record of what a member's cluster descends from. Times are by the wall clock of the member that holds it. */
+/** The generation of a member's cluster (docs/backup/generations.md). Times are by the member's own wall clock. */
 
 import { createHash } from 'node:crypto';
-import type { PeerFork, PeerLineage } from '../../proto/gen/peer.ts';
+import type { PeerFork, PeerGeneration } from '../../proto/gen/peer.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 
 /** A cluster begins by a founding or a restore, its origin. Each forced new cluster then adds a fork. */
-export interface Lineage {
+export interface MemberGeneration {
   readonly isRestored: boolean;
   /** The time of the origin; 0 if a release before 0.7.0 has founded or restored the cluster. */
   readonly originMs: number;
@@ -17,29 +17,38 @@ export interface Lineage {
   readonly outlived: readonly bigint[];
 }
 
-/** The lineage of a cluster that records none. */
-export const UNKNOWN_LINEAGE: Lineage = { isRestored: false, originMs: 0, forks: [], beganMs: 0, outlived: [] };
+/** The generation of a cluster that records none. */
+export const UNKNOWN_GENERATION: MemberGeneration = {
+  isRestored: false,
+  originMs: 0,
+  forks: [],
+  beganMs: 0,
+  outlived: [],
+};
 
-/** Returns the lineage of a cluster that is founded or restored now. */
-export const beginLineage = (wallMs: number, { isRestored }: Pick<Lineage, 'isRestored'>): Lineage => ({
-  ...UNKNOWN_LINEAGE,
+/** Returns the generation of a cluster that is founded or restored now. */
+export const beginGeneration = (
+  wallMs: number,
+  { isRestored }: Pick<MemberGeneration, 'isRestored'>,
+): MemberGeneration => ({
+  ...UNKNOWN_GENERATION,
   isRestored,
   originMs: Math.floor(wallMs),
   beganMs: Math.floor(wallMs),
 });
 
-/** Returns the lineage of the cluster that a member forces now, with its data up to `revision`. */
-export function forkLineage(
-  parent: Lineage,
+/** Returns the generation of the cluster that a member forces now, with its data up to `revision`. */
+export function forkGeneration(
+  parent: MemberGeneration,
   { member, revision, wallMs }: { readonly member: bigint; readonly revision: number; readonly wallMs: number },
-): Lineage {
+): MemberGeneration {
   const digest = createHash('sha1').update(`${parent.forks.at(-1)?.id} ${member} ${revision} ${wallMs}`);
   const fork = { id: digest.digest().readBigUInt64BE(0), revision };
   return { ...parent, forks: newest([...parent.forks, fork]), beganMs: Math.floor(wallMs) };
 }
 
-/** Returns a lineage that has outlived these successors too. */
-export const withOutlived = (own: Lineage, ids: readonly bigint[]): Lineage =>
+/** Returns a generation that has outlived these successors too. */
+export const withOutlived = (own: MemberGeneration, ids: readonly bigint[]): MemberGeneration =>
   ids.every((id) => own.outlived.includes(id))
     ? own
     : { ...own, outlived: newest([...new Set([...own.outlived, ...ids])]) };
@@ -48,26 +57,26 @@ export const withOutlived = (own: Lineage, ids: readonly bigint[]): Lineage =>
  * Adds what another member of the same cluster knows, and returns `own` itself if that is nothing. A member that has
  * joined with an earlier release lacks the origin and the forks.
  */
-export function mergeLineage(own: Lineage, other: Lineage): Lineage {
+export function mergeGeneration(own: MemberGeneration, other: MemberGeneration): MemberGeneration {
   const knowsMore = hasLaterFork(other, own) || (own.originMs === 0 && own.forks.length === 0 && other.originMs > 0);
   return withOutlived(knowsMore ? { ...other, outlived: own.outlived } : own, other.outlived);
 }
 
 /** Reports whether `later` has all forks of `earlier`, and a further one. */
-export function hasLaterFork(later: Lineage, earlier: Lineage): boolean {
+export function hasLaterFork(later: MemberGeneration, earlier: MemberGeneration): boolean {
   const last = earlier.forks.at(-1);
   return last === undefined ? later.forks.length > 0 : later.forks.slice(0, -1).some(({ id }) => id === last.id);
 }
 
-/** Converts a lineage to its wire form, which has ages instead of times. An age of 0 stands for an unknown time. */
-export function lineageToWire({ originMs, beganMs, ...rest }: Lineage, wallMs: number): PeerLineage {
+/** Converts a generation to its wire form, which has ages instead of times. An age of 0 stands for an unknown time. */
+export function generationToWire({ originMs, beganMs, ...rest }: MemberGeneration, wallMs: number): PeerGeneration {
   const ageOf = (timeMs: number): number => (timeMs === 0 ? 0 : Math.max(1, Math.floor(wallMs) - timeMs));
   return { ...rest, originAgeMs: ageOf(originMs), ageMs: ageOf(beganMs) };
 }
 
-/** Converts a lineage that has arrived at `wallMs`. */
-export function lineageFromWire(wire: PeerLineage | undefined, wallMs: number): Lineage {
-  if (wire === undefined) return UNKNOWN_LINEAGE;
+/** Converts a generation that has arrived at `wallMs`. */
+export function generationFromWire(wire: PeerGeneration | undefined, wallMs: number): MemberGeneration {
+  if (wire === undefined) return UNKNOWN_GENERATION;
   const timeOf = (ageMs: number): number => (ageMs === 0 ? 0 : Math.max(1, Math.floor(wallMs) - ageMs));
   return {
     isRestored: wire.isRestored,
@@ -78,4 +87,4 @@ export function lineageFromWire(wire: PeerLineage | undefined, wallMs: number): 
   };
 }
 
-const newest = <T>(items: readonly T[]): readonly T[] => items.slice(-MEMBER_LIMITS.lineageIds);
+const newest = <T>(items: readonly T[]): readonly T[] => items.slice(-MEMBER_LIMITS.generationIds);

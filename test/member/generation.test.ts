@@ -3,21 +3,21 @@ import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
 import { judgeSuccessor, QuorumPeriod } from '../../base/quorum-period.ts';
 import { SimDisk } from '../../chaos/sim/disk.ts';
-import type { Lineage } from '../../member/lineage/lineage.ts';
+import type { MemberGeneration } from '../../member/generation/generation.ts';
 import {
-  beginLineage,
-  forkLineage,
-  lineageToWire,
-  UNKNOWN_LINEAGE,
+  beginGeneration,
+  forkGeneration,
+  generationToWire,
+  UNKNOWN_GENERATION,
   withOutlived,
-} from '../../member/lineage/lineage.ts';
+} from '../../member/generation/generation.ts';
 import {
   commonRevision,
   type Observation,
   observationOf,
   type Relation,
   relate,
-} from '../../member/lineage/relation.ts';
+} from '../../member/generation/relation.ts';
 import { keepFounding, NO_RECORD, readFounding } from '../../member/start/founding-record.ts';
 import { EMPTY_MEMBER } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_STATUS } from '../../proto/gen/peer.ts';
@@ -28,29 +28,29 @@ const NOW_MS = 1000 * HOUR_MS;
 interface Cluster {
   readonly clusterId: bigint;
   readonly members: readonly bigint[];
-  readonly lineage: Lineage;
+  readonly generation: MemberGeneration;
 }
 
 const begin = (clusterId: bigint, hour: number, { isRestored = false } = {}): Cluster => ({
   clusterId,
   members: [1n, 2n, 3n],
-  lineage: beginLineage(hour * HOUR_MS, { isRestored }),
+  generation: beginGeneration(hour * HOUR_MS, { isRestored }),
 });
 
 const force = (parent: Cluster, member: bigint, hour: number): Cluster => ({
   ...parent,
   members: [member],
-  lineage: forkLineage(parent.lineage, { member, revision: hour, wallMs: hour * HOUR_MS }),
+  generation: forkGeneration(parent.generation, { member, revision: hour, wallMs: hour * HOUR_MS }),
 });
 
 /** Returns the cluster's last member, as a machine sees it whose clock differs by `skewMs`. */
-function see({ clusterId, members, lineage }: Cluster, skewMs = 0): Observation {
+function see({ clusterId, members, generation }: Cluster, skewMs = 0): Observation {
   const status = {
     ...EMPTY_PEER_STATUS,
     clusterId,
     memberId: members.at(-1) ?? 0n,
     members: members.map((ID) => ({ ...EMPTY_MEMBER, ID })),
-    lineage: lineageToWire(lineage, NOW_MS),
+    generation: generationToWire(generation, NOW_MS),
   };
   return observationOf(status, NOW_MS + skewMs) as Observation;
 }
@@ -65,7 +65,7 @@ const MIRRORED: Readonly<Record<Relation, Relation>> = {
 };
 
 test('a recovery or a restore succeeds a cluster, and a founding never does', () => {
-  const unrecorded = { ...ORIGINAL, lineage: UNKNOWN_LINEAGE };
+  const unrecorded = { ...ORIGINAL, generation: UNKNOWN_GENERATION };
   const grown = { ...force(ORIGINAL, 1n, 20), members: [1n, 4n] };
   const cases: readonly (readonly [own: Cluster, other: Cluster, expected: Relation])[] = [
     [ORIGINAL, force(ORIGINAL, 1n, 20), 'successor'],
@@ -78,7 +78,7 @@ test('a recovery or a restore succeeds a cluster, and a founding never does', ()
     [begin(8n, 20, { isRestored: true }), begin(9n, 30), 'newer'],
     [unrecorded, begin(8n, 20), 'newer'],
     [unrecorded, ORIGINAL, 'same'],
-    [{ ...grown, lineage: UNKNOWN_LINEAGE }, { ...grown, members: [4n, 1n] }, 'same'],
+    [{ ...grown, generation: UNKNOWN_GENERATION }, { ...grown, members: [4n, 1n] }, 'same'],
   ];
   for (const [i, [own, other, expected]] of cases.entries())
     assert.equal(relate(see(own), see(other)), expected, `${i}`);
@@ -88,8 +88,8 @@ test('two members always agree on the relation of their clusters, whatever their
   const prng = new Prng(1);
   const clusters = [
     ORIGINAL,
-    { ...begin(5n, 1), lineage: UNKNOWN_LINEAGE },
-    { ...begin(6n, 1), lineage: UNKNOWN_LINEAGE },
+    { ...begin(5n, 1), generation: UNKNOWN_GENERATION },
+    { ...begin(6n, 1), generation: UNKNOWN_GENERATION },
   ];
   for (let id = 10n; id < 60n; id++) {
     const hour = prng.between(11, 30);
@@ -113,12 +113,12 @@ test('two clusters share the revisions up to their first fork', () => {
   assert.equal(commonRevision(see(ORIGINAL), see(begin(8n, 20))), undefined);
 });
 
-test('the founding record keeps the lineage in lines that any reader can parse', async () => {
+test('the founding record keeps the generation in lines that any reader can parse', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   await disk.makeDirectory('/data');
-  const lineage = withOutlived(force(begin(7n, 10, { isRestored: true }), 1n, 20).lineage, [2n ** 64n - 1n]);
-  await keepFounding(disk, '/data', { ...NO_RECORD, lineage });
-  assert.deepEqual(await readFounding(disk, '/data'), { ...NO_RECORD, lineage });
+  const generation = withOutlived(force(begin(7n, 10, { isRestored: true }), 1n, 20).generation, [2n ** 64n - 1n]);
+  await keepFounding(disk, '/data', { ...NO_RECORD, generation });
+  assert.deepEqual(await readFounding(disk, '/data'), { ...NO_RECORD, generation });
   assert.match(Buffer.from(await disk.readFile('/data/FOUNDING')).toString(), /^(?:\w+(?: [\da-f]{1,16}){1,2}\n)+$/);
 });
 

@@ -2,19 +2,19 @@
 
 import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
-import { hasLaterFork, type Lineage, lineageFromWire } from './lineage.ts';
+import { generationFromWire, hasLaterFork, type MemberGeneration } from './generation.ts';
 
 /** A member with data, as it was seen at a time of this machine's wall clock. */
 export interface Observation {
   readonly status: PeerStatus;
-  readonly lineage: Lineage;
+  readonly generation: MemberGeneration;
   readonly wallMs: number;
 }
 
 /** Returns undefined for a process that is empty, has unusable data, or has not received its cluster's state yet. */
 export function observationOf(status: PeerStatus, wallMs: number): Observation | undefined {
   if (status.isEmpty || memberIdOf(status) === 0n || status.members.length === 0) return undefined;
-  return { status, lineage: lineageFromWire(status.lineage, wallMs), wallMs };
+  return { status, generation: generationFromWire(status.generation, wallMs), wallMs };
 }
 
 /**
@@ -25,11 +25,11 @@ export type Relation = 'same' | 'successor' | 'predecessor' | 'older' | 'newer';
 
 /** Returns the relation of `other` to `own`. Both members get mirrored results. */
 export function relate(own: Observation, other: Observation): Relation {
-  const ours = own.lineage;
-  const theirs = other.lineage;
+  const ours = own.generation;
+  const theirs = other.generation;
   const isLater = (time: 'originMs' | 'beganMs'): boolean =>
     Math.abs(theirs[time] - ours[time]) < MEMBER_LIMITS.sameTimeMs
-      ? generationOf(other) > generationOf(own)
+      ? generationIdOf(other) > generationIdOf(own)
       : theirs[time] > ours[time];
   if (hasSameOrigin(own.status, other.status)) {
     // A forced cluster has removed all other members, and IDs are never used again.
@@ -41,12 +41,15 @@ export function relate(own: Observation, other: Observation): Relation {
 }
 
 /** Returns the ID of a member's cluster. Unlike the cluster ID, it changes with each founding and each fork. */
-export const generationOf = ({ status, lineage }: Observation): bigint => lineage.forks.at(-1)?.id ?? originOf(status);
+export const generationIdOf = ({ status, generation }: Observation): bigint =>
+  generation.forks.at(-1)?.id ?? originOf(status);
 
 /** Returns the last revision that two clusters have in common, or undefined if they have no common origin. */
 export function commonRevision(a: Observation, b: Observation): number | undefined {
-  const firstOwnFork = ({ lineage }: Observation, other: Observation): readonly number[] =>
-    lineage.forks.flatMap(({ id, revision }) => (other.lineage.forks.some((fork) => fork.id === id) ? [] : revision));
+  const firstOwnFork = ({ generation }: Observation, other: Observation): readonly number[] =>
+    generation.forks.flatMap(({ id, revision }) =>
+      other.generation.forks.some((fork) => fork.id === id) ? [] : revision,
+    );
   const revisions = [...firstOwnFork(a, b), ...firstOwnFork(b, a)];
   return hasSameOrigin(a.status, b.status) && revisions.length > 0 ? Math.min(...revisions) : undefined;
 }

@@ -12,14 +12,20 @@ import { MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { Founding } from '../start/founding.ts';
 import { foundersToWire, UNRECORDED } from '../start/founding-record.ts';
-import { type Lineage, lineageFromWire, lineageToWire, mergeLineage, withOutlived } from './lineage.ts';
+import {
+  generationFromWire,
+  generationToWire,
+  type MemberGeneration,
+  mergeGeneration,
+  withOutlived,
+} from './generation.ts';
 import { type Observation, observationOf } from './relation.ts';
 
 /** The fields with which a member describes its cluster in a hello or a status. */
-export type Descent = Pick<PeerHello, 'lineage' | 'quorum'>;
+export type Descent = Pick<PeerHello, 'generation' | 'quorum'>;
 
-/** Keeps a running member's lineage, and the period in which its cluster has had a quorum. */
-export class LineageKeeper {
+/** Keeps a running member's generation, and the period in which its cluster has had a quorum. */
+export class GenerationKeeper {
   readonly #member: LocalMember;
   readonly #founding: Founding;
   readonly #period: QuorumPeriod;
@@ -31,8 +37,8 @@ export class LineageKeeper {
     this.#period = new QuorumPeriod(MEMBER_LIMITS.interruptionElections * member.times.electionMs);
   }
 
-  get lineage(): Lineage {
-    return this.#founding.record.lineage;
+  get generation(): MemberGeneration {
+    return this.#founding.record.generation;
   }
 
   /** The current period, or undefined if the cluster has been interrupted. */
@@ -42,7 +48,7 @@ export class LineageKeeper {
   }
 
   get descent(): Descent {
-    return { lineage: lineageToWire(this.lineage, this.#member.io.clock.wallMs()), quorum: this.quorum };
+    return { generation: generationToWire(this.generation, this.#member.io.clock.wallMs()), quorum: this.quorum };
   }
 
   /** The response to a declared member that asks how this one stands. */
@@ -70,11 +76,11 @@ export class LineageKeeper {
   }
 
   /** Adds what another member of this cluster knew `ageMs` ago. Errors: DiskError. */
-  learn({ lineage, quorum }: Descent, ageMs = 0): Promise<void> {
+  learn({ generation, quorum }: Descent, ageMs = 0): Promise<void> {
     const { clock } = this.#member.io;
     if (quorum !== undefined) this.#period.adopt(quorum, clock.nowMs() - ageMs);
-    const other = lineageFromWire(lineage, clock.wallMs() - ageMs);
-    return this.#founding.amend((own) => mergeLineage(own, other));
+    const other = generationFromWire(generation, clock.wallMs() - ageMs);
+    return this.#founding.amend((own) => mergeGeneration(own, other));
   }
 
   /** Judges a successor that began at a time of the wall clock. Of two declared clusters, one always stops. */
