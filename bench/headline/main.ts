@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { start } from '../../test/kit/process.ts';
 import { anyText, isGiven, parseFlags, positive, UsageError } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
@@ -6,7 +6,7 @@ import { jsonOf } from '../report/results.ts';
 import { readSaved, writeSaved } from '../report/save.ts';
 import { choosePanels, drawChart } from './chart.ts';
 import { runPart } from './isolate.ts';
-import { formatPage, formatRow } from './page.ts';
+import { formatPage, formatRow, separateRunsOf } from './page.ts';
 import { checkPublishable, findPeers, PEERS, usePeersIn, type Versions, versionOf } from './peers.ts';
 import { updateReadme } from './readme.ts';
 import { type Headline, joinSamples, type Sample, type SectionResult } from './results.ts';
@@ -74,7 +74,9 @@ function save(folder: string, measured: Headline): void {
   if (folder === 'none') return;
   // The pages have the rounded figures of the JSON, so that --render reproduces them.
   const results: Headline = JSON.parse(jsonOf(measured));
-  writeSaved(folder, 'results', { results, page: formatPage(results) });
+  const path = `${folder}/results.md`;
+  const kept = existsSync(path) ? separateRunsOf(readFileSync(path, 'utf8')) : [];
+  writeSaved(folder, 'results', { results, page: [...formatPage(results), ...kept] });
   writeFileSync(`${folder}/results.svg`, drawChart(choosePanels(results)));
   if (folder === PUBLISHED) writeFileSync('README.md', updateReadme(readFileSync('README.md', 'utf8'), results));
 }

@@ -8,7 +8,10 @@ const EXTREMES = 5;
 /** Runs differ by a third, so further digits would be noise. */
 const DIGITS = 2;
 
-/** Returns the paragraphs of results.md. */
+/** Returns the last section of a saved page, which is written by hand. It has the results of other commands. */
+export const separateRunsOf = (page: string): readonly string[] => /^## Separate runs$.*(?=\n)/ms.exec(page) ?? [];
+
+/** Returns the generated paragraphs of results.md. */
 export function formatPage(results: Headline): readonly string[] {
   const { date, commit, machine, versions, scale, commands, sections, secondNode } = results;
   const totalSeconds = Object.values(sections).reduce((sum, { seconds }) => sum + seconds, secondNode?.seconds ?? 0);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseXml } from '@rgrove/parse-xml';
 import { choosePanels, describePanels, drawChart } from '../../bench/headline/chart.ts';
-import { formatPage, formatRow } from '../../bench/headline/page.ts';
+import { formatPage, formatRow, separateRunsOf } from '../../bench/headline/page.ts';
 import { checkPublishable } from '../../bench/headline/peers.ts';
 import { updateReadme } from '../../bench/headline/readme.ts';
 import { type Headline, joinSamples, type Sample } from '../../bench/headline/results.ts';
@@ -73,7 +73,8 @@ test('the page and the README derive the cores and the cost of a second Node fro
 });
 
 test('the published page and the figures of the README are what the results generate', () => {
-  assert.equal(read('docs/benchmarks/results.md'), `${formatPage(PUBLISHED).join('\n\n')}\n`);
+  const page = read('docs/benchmarks/results.md');
+  assert.equal(page, `${[...formatPage(PUBLISHED), ...separateRunsOf(page)].join('\n\n')}\n`);
   assert.equal(read('README.md'), updateReadme(read('README.md'), PUBLISHED), 'run npm run bench -- headline --render');
 });
 
