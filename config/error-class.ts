@@ -5,7 +5,7 @@ export type ErrorReason = 'no-master' | 'config-permission' | 'permission' | 'no
 
 /**
  * What an operator does about a problem of masters. A message or a remedy describes it in words, and the simulated
- * operator performs it. `docs/reference/rollouts.md` lists those that `keelson status` reports.
+ * operator performs it. `docs/operating/monitoring.md#in-scripts` lists those that `keelson status` reports.
  */
 export type OperatorAction =
   | 'start'

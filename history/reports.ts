@@ -1,6 +1,6 @@
 import type { KubeObject } from '../apiserver/scheme/json.ts';
 
-/** The responses of /keelson/v1. docs/backup/undelete.md describes them. */
+/** The responses of /keelson/v1. docs/backup/undo.md describes them. */
 
 export type PointReport = {
   readonly revision: number;

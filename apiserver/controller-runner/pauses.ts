@@ -13,7 +13,7 @@ export interface Pause {
 }
 
 const PARTIAL =
-  'if it runs only some controllers or profiles, give it another --leader-elect-resource-name; see docs/operating/controllers.md';
+  'if it runs only some controllers or profiles, give it another --leader-elect-resource-name; see docs/operating/configuration.md#controllers-and-the-scheduler';
 
 /** Logs and lists the pauses of `stand-in.ts`, once for all controllers. The leader runs `record`. */
 export class Pauses {

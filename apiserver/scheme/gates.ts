@@ -23,7 +23,7 @@ export interface GateFacts {
 /**
  * The gates that the code names. Source of all lives: Kubernetes
  * test/compatibility_lifecycle/reference/versioned_feature_list.yaml, and client-go features/known_features.go.
- * docs/operating/releases.md has the sources for 1.38, and names the defaults that are assumed.
+ * docs/operating/upgrading.md#kubernetes-releases has the sources for 1.38, and names the defaults that are assumed.
  */
 export const GATES = {
   AllowUnsafeMalformedObjectDeletion: { life: '---+' },

@@ -4,7 +4,7 @@ import { adminAccess } from '../../server/master/state/admin-api.ts';
 import type { Box, CommandLine } from './lab.ts';
 import type { Credential, Life } from './life.ts';
 
-/** The bound of docs/security/revoking.md. */
+/** The bound of docs/security/users.md#revoking-a-certificate. */
 const ENFORCE_MS = 5000;
 
 /** Returns the certificate of a new administrator, unless the command fails. */

@@ -126,7 +126,7 @@ function* adviceFor(findings: readonly Finding[], root: string | undefined): Ite
     yield 'Objects whose key is missing may be intact: add it to the KMS or to --encryption-provider-config.';
   if (root === undefined) return;
   if (has('unsupported'))
-    yield 'Objects of an unknown version or with invalid fields can be repaired (docs/replacing/existing-data.md).';
+    yield 'Objects of an unknown version or with invalid fields can be repaired (docs/replacing/kubernetes.md#check-the-stored-objects).';
   if (has('damaged') || has('missing-key'))
     yield `To see how to continue without what is damaged or lost, run ${programName(process.env)} ${shell`secrets give-up --data-dir ${root}`}`;
 }

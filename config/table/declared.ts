@@ -10,7 +10,7 @@ export const DECLARED_SETTINGS = settingsSection(
     }),
     'declaration-file': machine({
       type: 'file',
-      help: 'YAML file with initial-cluster and the next three settings, which the member rereads while it has no quorum',
+      help: 'YAML file with initial-cluster and the next three settings, which the member rereads without a restart',
     }),
     'restore-to': machine({
       type: 'text',

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a Kubernetes node with real containers in namespaces of this machine, until it is interrupted. The node's root
-# is an unprivileged user outside, and its files are in memory. See nodes.md.
+# is an unprivileged user outside, and its files are in memory. See docs/reference/without-setup.md.
 # Usage, as root: trial-node.sh NAME BRIDGE ADDRESS/PREFIX [POD_CIDR]
 set -euo pipefail
 usage='usage: trial-node.sh NAME BRIDGE ADDRESS/PREFIX [POD_CIDR]'

@@ -139,7 +139,7 @@ const EFFECTS = {
   'kubelet-newer': {
     topic: 'nodes',
     text: 'have a kubelet that is newer than the restored release, which Kubernetes does not support',
-    advice: 'Upgrade the cluster again (docs/operating/upgrading-kubernetes.md)',
+    advice: 'Upgrade the cluster again (docs/operating/upgrading.md#upgrading-kubernetes)',
   },
   'node-ahead': {
     topic: 'nodes',

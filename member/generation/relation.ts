@@ -1,4 +1,4 @@
-/** Compares the clusters of two members. It has no I/O; docs/reference/declared-members.md has the same rules. */
+/** Compares the clusters of two members. It has no I/O; contributing/generations.md has the rules. */
 
 import type { PeerStatus } from '../../proto/gen/peer.ts';
 import { MEMBER_LIMITS } from '../limits.ts';

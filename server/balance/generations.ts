@@ -17,7 +17,7 @@ export interface Witness {
   readonly checked: { readonly atMs: number; readonly responds: boolean } | undefined;
 }
 
-/** Chooses the only generation that gets clients. docs/backup/generations.md has the rules. */
+/** Chooses the only generation that gets clients. contributing/generations.md has the rules. */
 export class GenerationChoice {
   readonly #known = new Map<string, Known>();
   #firstReportMs = Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-/** Decides how a declared member starts. It has no I/O; docs/reference/declared-members.md has the same table. */
+/** Decides how a declared member starts. It has no I/O; docs/replacing/containers.md has a summary. */
 
 import { assert } from '../../base/assert.ts';
 import { type Checked, NO, unknown, yes } from '../../base/checked.ts';

@@ -34,7 +34,7 @@ export async function watchRestore(
     const timeline = archiver.workingTimeline;
     const isLatest = restore.target.type === 'latest' && (restore.timeline ?? timeline?.number) === timeline?.number;
     const later = isLatest ? 'it acts when all are lost' : 'it will not act later either';
-    warn(`the members have data, and ${later}; to restore, follow docs/reference/declared-members.md#restoring`);
+    warn(`the members have data, and ${later}; to restore, follow docs/replacing/containers.md#restore`);
     if (timeline === undefined) continue;
     const key = `${timeline.id} ${request}`;
     if (noted?.key === key && clock.nowMs() - noted.atMs < DECLARED_LIMITS.renewNoteMs) continue;

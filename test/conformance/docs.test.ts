@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -68,13 +69,13 @@ const pages = (await readdir(join(ROOT, 'docs'), { recursive: true }))
   .map((name) => join('docs', name));
 /** The pages of one session share a cluster and a shell, in this order. Every other page gets its own. */
 const SHARED = [
-  ['README.md', 'docs/start/tour.md'],
+  ['README.md', 'docs/testing/local-cluster.md'],
   [
-    'docs/operating/load.md',
+    'docs/operating/console.md',
     'docs/operating/monitoring.md',
     'docs/backup/snapshots.md',
-    'docs/backup/revert.md',
-    'docs/replacing/store-users.md',
+    'docs/backup/undo.md',
+    'docs/replacing/tls.md',
   ],
 ];
 const sessions = [...SHARED, ...pages.filter((path) => !SHARED.flat().includes(path)).map((path) => [path])];
@@ -84,6 +85,26 @@ describe('the commands of the manual work as printed', { skip }, async () => {
     const texts = await Promise.all(paths.map((path) => readFile(join(ROOT, path), 'utf8')));
     const steps = texts.flatMap((text) => stepsOf(text, 'test'));
     if (steps.length > 0) it(paths.join(', then '), () => check(steps));
+  }
+});
+
+it("the README's command records a cluster", { skip }, async () => {
+  const [step = assert.fail('no command')] = stepsOf(await readFile(join(ROOT, 'README.md'), 'utf8'), 'record');
+  const args = step.command.replace('npx keelson ', '').split(' ');
+  const { folder, cluster } = await startedFolder();
+  const archive = join(folder, 'archive');
+  let recorder: Running | undefined;
+  try {
+    await mkdir(archive);
+    await symlink(join(folder, 'keelson-data', 'kubeconfig'), join(folder, 'prod.yaml'));
+    await writeFile(join(folder, 'backup.key'), randomBytes(32).toString('base64'), { mode: 0o600 });
+    const local = args.map((word) => (word.startsWith('s3://') ? archive : word));
+    recorder = start(process.execPath, [MAIN, ...local], { cwd: folder });
+    await recorder.waitFor(/archived a base/, 180_000);
+  } finally {
+    await recorder?.stop();
+    await cluster.stop();
+    await rm(folder, { recursive: true, force: true });
   }
 });
 

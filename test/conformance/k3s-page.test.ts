@@ -11,7 +11,7 @@ import { eventually } from '../kit/wait.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
 
-const PAGE = 'replacing/k3s.md';
+const PAGE = 'replacing/kubernetes.md';
 const NODE = '{"apiVersion":"v1","kind":"Node","metadata":{"name":"old","finalizers":["wrangler.cattle.io/node"]}}';
 
 test("the manual moves a snapshot with k3s's settings to a new master", async (t) => {

@@ -56,7 +56,7 @@ export class Load {
 
 /** Starts haproxy with the configuration in the manual, whose addresses `adapt` replaces. */
 export async function startHaproxy(host: Host, folder: string, adapt: (text: string) => string): Promise<Running> {
-  const page = await readFile(join(import.meta.dirname, '../../../docs/operating/one-address.md'), 'utf8');
+  const page = await readFile(join(import.meta.dirname, '../../../docs/operating/masters.md'), 'utf8');
   const file = join(folder, 'haproxy.cfg');
   const text = adapt(/```\n(defaults\n[^`]+)/.exec(page)?.[1] ?? '');
   await writeFile(file, text);

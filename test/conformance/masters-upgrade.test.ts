@@ -91,12 +91,12 @@ test('erased machines form a new cluster with the unattended file and the shippe
   }
   for (const master of masters) await reader.type(master, 'systemctl start keelson-server');
   await eventually('health', () => reader.follow(unattended, { only: /status/ }), RETRY);
-  const status = await eventually('health', () => reader.follow('operating/systemd.md#Running commands'), RETRY);
+  const status = await eventually('health', () => reader.follow('operating/masters.md#Running commands'), RETRY);
   assert.match(status, /3 of 3 members/);
 });
 
 test('a master leaves nothing but the program behind, and the others continue', async () => {
-  await reader.follow('operating/uninstall.md#Leave the cluster');
+  await reader.follow('operating/masters.md#Remove a master');
   await reader.follow('reference/without-setup.md#Remove the service and its data', { on: third });
   assert.equal(await reader.type(third, 'find /etc /var/lib -name "*keelson*"'), '');
   assert.match(await reader.type(second, 'keelson status'), /2 of 2 members/);
@@ -118,7 +118,8 @@ test('the program is removed', async () => {
   assert.ok((await reader.follow(installing, { on: third, only: /^keelson/ })).includes(VERSION));
   await reader.follow('reference/without-setup.md#Remove the program', { on: third });
   assert.equal(await reader.type(third, 'find /usr/local -maxdepth 3 -name keelson'), '');
-  for (const place of [installing, 'operating/systemd.md']) assert.deepEqual(reader.skipped(place), []);
+  for (const place of [installing, 'operating/masters.md#Running commands'])
+    assert.deepEqual(reader.skipped(place), []);
 });
 
 async function upgradeUnderLoad(t: TestContext): Promise<void> {

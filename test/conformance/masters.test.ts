@@ -19,14 +19,14 @@ import { Load, startHaproxy } from './masters-kit.ts';
 import { startTrialNode, type TrialNode } from './trial-node.ts';
 
 /**
- * masters.md, certificates.md, nodes.md and one-address.md of docs/operating, on three hosts and a node with real
- * containers. The tests build on each other.
+ * The manual's pages on masters, certificates and nodes, on three hosts and a node with real containers. The tests build
+ * on each other.
  */
 
 /** The address of `keelson balance` on the node. */
 const BALANCER = 'https://127.0.0.1:7443';
 const AUDITED = ['--audit-policy-file=../policy', '--audit-log-path=audit.log'];
-const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
+const ROTATION = 'security/certificates.md#Replacing the CAs and the service-account key';
 
 const installation = await createInstallation(3);
 after(installation.close);
@@ -266,7 +266,7 @@ test('a master is killed and replaced under load, and nothing is lost', async (t
 });
 
 test('rotated certificates are used without a restart', async () => {
-  await reader.follow('operating/certificates.md#Renewing certificates');
+  await reader.follow('security/certificates.md#Renewing certificates');
   const issued = (await readFile(pki('apiserver.crt'), 'utf8')).trim();
   const connect = ['s_client', '-connect', `${first.host.address}:6443`];
   await until('the new certificate', async () =>

@@ -13,7 +13,7 @@ import { releaseProgram } from './old-version.ts';
 
 /** Three masters go from Kubernetes 1.36 to 1.37 and back, under load. The tests build on each other. */
 
-const PAGE = 'operating/upgrading-kubernetes.md';
+const PAGE = 'operating/upgrading.md';
 const SETS = '/apis/apps/v1/namespaces/default/statefulsets';
 const RULES = '/apis/resource.k8s.io/v1/devicetaintrules';
 
@@ -114,7 +114,7 @@ test('a flag or a setting that names 1.37 does not change the API', async () => 
 test('the cluster goes to 1.37 once its kubelets are recent enough', async () => {
   await send('POST', '/api/v1/nodes', { metadata: { name: 'n1' } });
   await reportKubelet({ kubeletVersion: 'v1.33.4' });
-  await follow('Check');
+  await follow('Find blockers');
   await reportKubelet({ kubeletVersion: 'v1.34.3' });
   await follow('Raise the release');
   assert.deepEqual(await minors(), ['37', '37', '37']);
@@ -136,7 +136,7 @@ test('the way back names the objects that need 1.37, and can be repeated after a
   await send('POST', SETS, statefulSet('fast', { maxUnavailable: 3 }));
   await send('POST', RULES, { metadata: { name: 'broken' }, spec: { taint: { key: 'a', effect: 'NoSchedule' } } });
   await reportKubelet({ kubeletVersion: 'v1.36.1', runningInUserNamespace: true });
-  await follow('Go back');
+  await follow('Lower the release');
   for (const path of [`${SETS}/fast`, `${RULES}/broken`]) await send('DELETE', path);
   const command = start(process.execPath, [KEELSON, 'upgrade', '--to=1.36', `--data-dir=${first.dataDir}`]);
   await command.waitFor(/waiting for/, WAIT.timeoutMs).finally(() => command.stop('SIGKILL'));

@@ -12,8 +12,8 @@ import { ManualReader } from './manual-reader.ts';
 
 /** Damages plain members, and repairs them with the commands of the manual. The tests build on each other. */
 
-const REBUILD = 'replacing/recovery.md#Rebuild a member';
-const ALONE = 'replacing/recovery.md#Continue with one member';
+const REBUILD = 'replacing/members.md#Rebuild a member';
+const ALONE = 'replacing/members.md#Continue with one member';
 const READY = /ready to serve client requests/;
 const DATA = { '/var/lib/keelson': 'data' };
 
@@ -35,7 +35,7 @@ const adaptedTo = (machine: Machine): Readonly<Record<string, string>> => ({
 
 /** Starts a member with the flags of the page on running one. */
 function startMember(on: Machine, { place = REBUILD, more = '' } = {}): Running {
-  const usual = stepsOf(readManual('replacing/running.md#Members'))[0]?.command.replace('keelson member', '');
+  const usual = stepsOf(readManual('replacing/members.md#Start the members'))[0]?.command.replace('keelson member', '');
   const replace = { $FLAGS: `${usual} --snapshot-count 200 ${more}`, ...adaptedTo(on) };
   on.server = reader.launch(place, { only: /^keelson member/, on, replace });
   return on.server;
@@ -131,7 +131,7 @@ test('all members are restored from a snapshot', async () => {
 test('a dead member is replaced by one that starts with the printed command', async () => {
   await m3.server?.stop('SIGKILL');
   await put(m1, 1);
-  const replacing = reader.launch('replacing/recovery.md#Replace a member');
+  const replacing = reader.launch('replacing/members.md#Replace a member');
   await replacing.waitFor(/keelson member .*\n/, WAIT.timeoutMs);
   const [, printed = ''] = /keelson (member .*)/.exec(replacing.output()) ?? [];
   const args = printed.replaceAll('HOST:PORT', `${m4.host.address}:2379`).split(' ');

@@ -1,4 +1,4 @@
-// Writes the generated parts of docs/reference, each between `<!-- NAME -->` and `<!-- end -->`. With `--check`, only
+// Writes the generated parts of the manual, each between `<!-- NAME -->` and `<!-- end -->`. With `--check`, only
 // reports the pages that are out of date.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -7,21 +7,23 @@ import { commandBlocks } from './commands.ts';
 import { imageBlocks } from './image.ts';
 import { kindBlocks } from './kinds.ts';
 import { metricBlocks } from './metrics.ts';
+import { releaseBlocks } from './releases.ts';
 import { flagBlocks, masterBlocks } from './settings.ts';
 
 const PAGES = {
-  commands: commandBlocks(),
-  'master-settings': masterBlocks(),
-  'member-flags': flagBlocks('member'),
-  'apiserver-flags': flagBlocks('apiserver'),
-  'adoption-flags': adoptionBlocks(),
-  'image-settings': imageBlocks(),
-  kinds: kindBlocks(),
-  metrics: await metricBlocks(),
+  'reference/commands': commandBlocks(),
+  'reference/master-settings': masterBlocks(),
+  'reference/member-flags': flagBlocks('member'),
+  'reference/apiserver-flags': flagBlocks('apiserver'),
+  'reference/adoption-flags': adoptionBlocks(),
+  'reference/image-settings': imageBlocks(),
+  'reference/kinds': kindBlocks(),
+  'reference/metrics': await metricBlocks(),
+  'operating/upgrading': releaseBlocks(),
 };
 
 for (const [page, blocks] of Object.entries(PAGES)) {
-  const path = `docs/reference/${page}.md`;
+  const path = `docs/${page}.md`;
   const before = readFileSync(path, 'utf8');
   const text = before.replace(/<!-- ([a-z ]+) -->\n.*?<!-- end -->/gs, (_, name: string) => {
     assert.ok(blocks[name], `${path}: the block "${name}" is unknown or empty`);

@@ -1,4 +1,5 @@
-// Prints the table of requests in docs/reference/archive.md. Each row begins when the retention is full, and has one proof.
+// Prints the table of docs/backup/continuous.md#requests-and-their-cost.
+// Each row begins when the retention is full, and has one proof.
 import { REQUEST_KINDS } from '../../../backup/object-store.ts';
 import { countRequests, HOUR_MS } from './requests.ts';
 

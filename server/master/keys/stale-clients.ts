@@ -36,6 +36,6 @@ export async function findLockouts(
     const listed = names.slice(0, MAX_NAMED).join(', ') + (names.length > MAX_NAMED ? ' and others' : '');
     return names.length === 0
       ? []
-      : `these ${what} have no certificate of the new CA, and would be locked out: ${listed}. Give them new credentials (docs/operating/certificates.md)`;
+      : `these ${what} have no certificate of the new CA, and would be locked out: ${listed}. Give them new credentials (docs/security/certificates.md)`;
   });
 }

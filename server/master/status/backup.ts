@@ -31,7 +31,7 @@ export function* diagnoseBackup({
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'if you have just stopped the other cluster, wait: it counts for ten minutes after its last write. If this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find a later timeline of a copy or of replaced masters, run keelson backup list, and delete that timeline (docs/reference/archive.md#timelines)',
+        'if you have just stopped the other cluster, wait: it counts for ten minutes after its last write. If this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; to find a later timeline of a copy or of replaced masters, run keelson backup list, and delete that timeline (docs/backup/generations.md#timelines)',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)

@@ -286,7 +286,7 @@ function diagnoseRotation({
 }
 
 const OF_OTHER_STORE =
-  "read the logs of that store's members, and start or replace them (docs/operating/several-stores.md)";
+  "read the logs of that store's members, and start or replace them (docs/operating/masters.md#several-stores)";
 
 function* diagnoseOtherStores({ otherStores = [] }: Observation, nowMs: number): Iterable<Problem> {
   for (const { resources, status, error = '' } of otherStores) {

@@ -13,7 +13,7 @@ import { type Problem, problemOf } from './problems.ts';
 const UNREACHABLE = /^E(?:CONN|HOST|NET|TIMEDOUT|NOTFOUND|AI_AGAIN|PIPE)/;
 const UPDATE = 'run sudo keelson setup update --install=false';
 const VERIFY =
-  'run sudo keelson config set kubelet-certificate-authority=/var/lib/keelson/pki/ca.crt (docs/security/kubelets.md)';
+  'run sudo keelson config set kubelet-certificate-authority=/var/lib/keelson/pki/ca.crt (docs/security/certificates.md#verifying-kubelets)';
 
 /** A real node. Only one that is running has a `url`. */
 export interface Kubelet {

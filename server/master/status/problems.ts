@@ -98,12 +98,12 @@ export const PROBLEMS = {
   'memory-shortage': {
     alert: 'KeelsonShortage',
     remedy:
-      'run keelson top --sort memory, run keelson top --sort stored, set a quota for the top consumer, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/load.md)',
+      'run keelson top --sort memory, run keelson top --sort stored, set a quota for the top consumer, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/console.md#who-is-loading-the-control-plane)',
   },
   'store-shortage': {
     alert: 'KeelsonShortage',
     remedy:
-      'run keelson top --sort stored, set a quota for the top consumer, and delete its objects; if nobody stands out, raise --quota-backend-bytes or add memory (docs/operating/load.md)',
+      'run keelson top --sort stored, set a quota for the top consumer, and delete its objects; if nobody stands out, raise --quota-backend-bytes or add memory (docs/operating/console.md#who-is-loading-the-control-plane)',
   },
   'part-restarting': {
     alert: 'KeelsonPartRestarting',
@@ -128,7 +128,7 @@ export const PROBLEMS = {
   },
   'addon-failing': { alert: undefined, remedy: 'run keelson check' },
   // Nor of these, which describe the configuration.
-  'kubelets-unverified': { alert: undefined, remedy: 'follow docs/security/kubelets.md' },
+  'kubelets-unverified': { alert: undefined, remedy: 'follow docs/security/certificates.md#verifying-kubelets' },
   'kubelet-certificate': {
     alert: undefined,
     remedy:

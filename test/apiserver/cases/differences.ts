@@ -32,7 +32,7 @@ const IN_ALL: Titles = {
 
 /**
  * Cases in which Keelson responds differently from the real server, by release and table. The reasons are in
- * docs/replacing/kubernetes-differences.md.
+ * contributing/differences.md.
  */
 export const KNOWN_DIFFERENCES: Readonly<Record<RecordedRelease, Titles>> = {
   '1.36': {

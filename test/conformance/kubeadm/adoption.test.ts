@@ -1,4 +1,4 @@
-// Follows docs/replacing/adoption.md on three kubeadm masters with a real node, while clients write.
+// Follows docs/replacing/kubernetes.md on three kubeadm masters with a real node, while clients write.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

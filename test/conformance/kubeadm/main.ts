@@ -1,4 +1,4 @@
-// Runs a kubeadm cluster with a real node until it is interrupted, for trying docs/replacing/adoption.md by hand.
+// Runs a kubeadm cluster with a real node until it is interrupted, for trying docs/replacing/kubernetes.md by hand.
 // Usage, as root, after `export $(bash test/conformance/clients.sh --env)`:
 //   node dist/test/conformance/kubeadm/main.js [--masters N] [--external-etcd] [--no-node]
 import { once } from 'node:events';

@@ -5,7 +5,7 @@ import type { FirstCluster } from './first-cluster.ts';
 import type { SystemdMachine } from './machine.ts';
 
 const RECOVERY = 'backup/recovery.md';
-const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
+const ROTATION = 'security/certificates.md#Replacing the CAs and the service-account key';
 
 /** Adds the tests of the manual's pages on recovery. */
 export function testRecovery({ machines, m1, m2, m3, credentials, layer, reader, procedure }: FirstCluster): void {

@@ -15,7 +15,7 @@ const machines = await bootMachines(['m1', 'n1'], () => layer);
 after(() => machines.close());
 const [m1, n1] = [machines.get('m1'), machines.get('n1')];
 
-const OFFLINE = 'operating/offline.md';
+const OFFLINE = 'start/install.md';
 /** `first-cluster.test.ts` sets up a master with several API-server processes. */
 const FOUND = inContainer('sudo keelson setup master', 'any');
 const filesOn = async (machine: SystemdMachine): Promise<readonly string[]> =>

@@ -103,7 +103,7 @@ function assertUsable(text: (name: string) => string, { leaf, what }: { leaf: st
 
 test('the manual lists every file', () => {
   new ScratchMaster(at('intact'), own).reset();
-  const page = readFileSync(new URL('../../../../docs/reference/master-files.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/reference/recovery-plan.md', import.meta.url), 'utf8');
   const listed = [...page.matchAll(/^\| (.*?) \|/gm)].flatMap(([, cell = '']) => cell.match(/[\w/.*-]+(?=`)/g) ?? []);
   const patterns = listed.map(
     (name) => new RegExp(`^(?:pki/)?${name.replace('*', '(?:crt|key|pub)').replace('HASH', '[0-9a-f]{16}')}$`),

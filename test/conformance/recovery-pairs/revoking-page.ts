@@ -8,7 +8,7 @@ import { linkPrograms } from '../doc-steps.ts';
 import { ManualReader } from '../manual-reader.ts';
 import type { Cluster, Observer } from './observer.ts';
 
-const PAGE = 'security/revoking.md';
+const PAGE = 'security/users.md';
 
 /** Checks that the manual's revocations hold after a restart, a restore to an earlier time, and a join. */
 export function observeRevokingPage(cluster: Cluster): Observer {

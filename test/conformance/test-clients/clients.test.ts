@@ -99,7 +99,8 @@ for (const [language, line] of Object.entries(DRIVERS)) {
 
 test("the manual's Go tests pass with controller-runtime", TIMEOUT, async () => {
   const source = await readFile('test/conformance/go/test-client/manual_test.go', 'utf8');
-  for (const example of await examplesOf('docs/testing/go.md', 'go')) assert.ok(source.includes(example), example);
+  for (const example of await examplesOf('docs/testing/languages.md', 'go'))
+    assert.ok(source.includes(example), example);
   await output(run(at('keelson'), ['envtest', '--allow-faults', '--dir', at('assets')], WAIT));
   const env = {
     ...ENV,
@@ -125,7 +126,7 @@ test("the manual's installation in Go leaves Kubebuilder's image build working",
   await copyModule('test/conformance/go', project);
   await goIn(project, 'mod', 'edit', '-droprequire=keelson.test/keelson', '-dropreplace=keelson.test/keelson');
   await cp('clients', at('installed/clients'), { recursive: true });
-  const steps = (await examplesOf('docs/testing/go.md', 'sh')).join('\n');
+  const steps = (await examplesOf('docs/testing/languages.md', 'sh')).join('\n');
   await output(run('sh', ['-ec', steps.replaceAll('/usr/local/lib/keelson', at('installed'))], { cwd: project }));
   await rm(at('installed'), { recursive: true });
   await goIn(project, 'build', './third_party/keelson');
@@ -138,8 +139,8 @@ test("the manual's Python tests reach only their own clusters", TIMEOUT, async (
   const decoy = await startDecoy(at('home'));
   t.after(() => decoy.close());
   await cp('test/conformance/test-clients/isolation', at('suite'), { recursive: true });
-  await writeFile(at('suite/pytest.ini'), (await examplesOf('docs/testing/python.md', 'ini')).join('\n'));
-  await writeFile(at('suite/test_manual.py'), (await examplesOf('docs/testing/python.md', 'python')).join('\n'));
+  await writeFile(at('suite/pytest.ini'), (await examplesOf('docs/testing/languages.md', 'ini')).join('\n'));
+  await writeFile(at('suite/test_manual.py'), (await examplesOf('docs/testing/languages.md', 'python')).join('\n'));
   const libraries = await output(run(python, ['-c', 'import site; print(site.getsitepackages()[0], end="")']));
   const scratch = await mkdtemp(at('tmp-'));
   const env = {

@@ -51,7 +51,7 @@ function kindOf(type: string, release: Release = NEWEST_RELEASE): WantedKind {
 const labelled = (label: string, lines: readonly string[]): readonly string[] =>
   lines.map((line) => `${label} ${line}`);
 
-/** The intended differences, which docs/replacing/kubernetes-differences.md and existing-data.md explain. */
+/** The intended differences, which contributing/differences.md explains. */
 const DELIBERATE = [
   // An optional time that is zero is absent instead of null.
   /\.(?:time|\w+Time|\w+Timestamp|timeAdded|notBefore|notAfter|beginRefreshAt): undefined instead of null$/,

@@ -6,7 +6,7 @@ import (
 	"keelson.test/keelson"
 )
 
-// These are the examples of docs/testing/go.md.
+// These are the examples of docs/testing/languages.md.
 
 func TestOperatorSurvivesFaults(t *testing.T) {
 	t.Parallel()

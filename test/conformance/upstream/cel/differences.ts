@@ -19,7 +19,7 @@ const unnumbered = ({ problem }: Outcome) => comparable(problem?.replace(/_var\d
 
 const COLLECTING = /\.(map|filter|exists_one|existsOne|transform\w+|sortBy)\(/;
 
-/** docs/replacing/kubernetes-differences.md lists these too. */
+/** contributing/differences.md lists these too. */
 const KNOWN: Readonly<Record<string, (found: Found) => boolean>> = {
   'cel-go panics': ({ real }) => failure(real).startsWith('internal error'),
   'the key of a map is a scalar': ({ own }) => failure(own).startsWith('unsupported key type'),

@@ -42,7 +42,7 @@ function someObject(value: Json | undefined, test: (object: JsonObject) => boole
   return (isObject(value) && test(value)) || Object.values(value).some((inner) => someObject(inner, test));
 }
 
-/** docs/replacing/kubernetes-differences.md lists these too. */
+/** contributing/differences.md lists these too. */
 const KNOWN: Readonly<Record<string, (difference: Difference) => boolean>> = {
   'upstream cannot apply to some Scales': ({ real }) => says(real, /invalid group\/version: autoscaling/),
   'an update drops the managers of a removed version': (difference) =>
