@@ -1,28 +1,20 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { countText, type Run, recorderOf, type Unit } from '../headline/results.ts';
-import { orderIn } from '../rounds.ts';
-import { type Side, sidesAgainst, withSides } from '../servers.ts';
+import { countText, type Run } from '../headline/results.ts';
+import { sidesAgainst, withSides } from '../servers.ts';
 import { KEEP_ALIVE } from '../workloads.ts';
 import { OPERATIONS, putAll, putLargeValues } from './operations.ts';
+import { type Rounds, recordRow, SETTLE_MS, SIZES } from './rows.ts';
 
-const ROUNDS = 3;
 const LARGE_PUTS = 1000;
 const RENEWERS = { connections: 10, clients: 100 };
-/** The pause before each timed operation, in which both sides can finish the background work of the previous one. */
-const SETTLE_MS = 300;
 
 /** Measures work on all keys of a store, large puts, and renewals of leases. */
 export function measureBulk(run: Run): Promise<void> {
   return withSides({ sides: sidesAgainst('etcd'), members: 1 }, async (sides) => {
-    await measureOperations({ run, sides }, run.scaled(100_000));
+    for (const keys of SIZES) await measureOperations({ run, sides }, run.scaled(keys));
     await measureRates({ run, sides });
   });
-}
-
-interface Rounds {
-  readonly run: Run;
-  readonly sides: readonly Side[];
 }
 
 async function measureOperations(rounds: Rounds, keys: number): Promise<void> {
@@ -54,15 +46,4 @@ async function measureRates(rounds: Rounds): Promise<void> {
     assert.equal(errors, 0);
     return perSecond;
   });
-}
-
-/** Records the figures that `measure` returns for each side in turn. */
-async function recordRow(
-  { run, sides }: Rounds,
-  { name, unit }: { readonly name: string; readonly unit: Unit },
-  measure: (url: string) => Promise<number>,
-): Promise<void> {
-  for (let round = 1; round <= run.scaled(ROUNDS); round++)
-    for (const side of orderIn(round, sides))
-      recorderOf(run, side.name)(name, unit, [await measure(side.urls[0] ?? '')]);
 }

@@ -1,4 +1,5 @@
 import { measureAdmitted } from '../admitted/loads.ts';
+import { measureCommands } from '../bulk/commands.ts';
 import { measureBulk } from '../bulk/measure.ts';
 import type { SideName } from '../kube/servers.ts';
 import { measureOrdinary } from '../ordinary/loads.ts';
@@ -82,6 +83,13 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     sides: ['Keelson', 'etcd'],
     parts: { stores: measureBulk },
     limitSeconds: 360,
+  },
+  commands: {
+    title: 'The command line',
+    text: '`keelson snapshot` beside `etcdctl` and `etcdutl`, on such stores. Each time includes the start of the program.',
+    sides: ['Keelson', 'etcd'],
+    parts: { snapshots: measureCommands },
+    limitSeconds: 180,
   },
   'test-cluster': {
     title: 'A new cluster for a test',
