@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 
 const FIRST_SLOTS = 1 << 12;
 
@@ -26,9 +26,9 @@ export class KeySet {
   }
 
   #set(key: Uint8Array, exists: 0 | 1): void {
-    const digest = createHash('sha1').update(key).digest();
-    const high = digest.readUInt32LE(0) || 1;
-    const low = digest.readUInt32LE(4) & ~1;
+    const digest = hash('sha1', key); // Hexadecimal text costs less than a buffer.
+    const high = Number.parseInt(digest.slice(0, 8), 16) || 1;
+    const low = Number.parseInt(digest.slice(8, 16), 16) & ~1;
     const at = this.#find(high, low);
     const before = (this.#slots[at + 1] ?? 0) & 1;
     if (this.#slots[at] === 0) this.#used++;
@@ -54,7 +54,8 @@ export class KeySet {
     const former = this.#slots;
     this.#slots = new Uint32Array(2 * former.length);
     for (let i = 0; i < former.length; i += 2) {
-      const [high = 0, low = 0] = former.subarray(i, i + 2);
+      const high = former[i] ?? 0;
+      const low = former[i + 1] ?? 0;
       if (high === 0) continue;
       const at = this.#find(high, low & ~1);
       this.#slots[at] = high;
