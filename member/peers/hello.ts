@@ -108,7 +108,7 @@ export function refusalOf(self: PeerIdentity, hello: PeerHello): string | undefi
   if (hello.to !== self.memberId) return `meant for member ${hex(hello.to)}, this is ${hex(self.memberId)}`;
   if (hello.from === self.memberId) return 'another member uses the id of this one';
   if (isOfOtherFounding(self.founding?.() ?? NO_RECORD, hello))
-    return `cluster ID mismatch: its cluster has the id ${hex(hello.clusterId)}, too, but was founded separately, on other disks. One of the two must go: remove its data directories, or restore it from a backup`;
+    return `cluster ID mismatch: its cluster has the id ${hex(hello.clusterId)}, too, but was created separately, on other disks. One of the two must go: remove its data directories, or restore it from a backup`;
   return undefined;
 }
 

@@ -44,7 +44,7 @@ export function forgottenText(
   const isMajorityLeft = 2 * voters.filter((member) => whole.includes(member)).length > voters.length;
   if (members.length > 0 && !isMajorityLeft) {
     const names = whole.map(nameOf).join(' and ');
-    return `${who}, as are those of so many others that the cluster has no majority any more: no new cluster is founded over the data that ${names} still has. Put the data of the others back; or restore all of them from a backup (keelson snapshot restore); or start ${names} with --force-new-cluster, and then run on each of the others: ${rebuildCommand(config, urlsOf(whole))}`;
+    return `${who}, as are those of so many others that the cluster has no majority any more: no new cluster is created over the data that ${names} still has. Put the data of the others back; or restore all of them from a backup (keelson snapshot restore); or start ${names} with --force-new-cluster, and then run on each of the others: ${rebuildCommand(config, urlsOf(whole))}`;
   }
   return `${who}: it has lost its votes and acknowledged entries, so it must not rejoin. Put its data back, or let a new member take its place. On this machine: ${rebuildCommand(config, urlsOf(whole))}`;
 }
@@ -84,7 +84,7 @@ export function missingText(missing: readonly { readonly founder: Member; readon
 }
 
 const NOT_THERE =
-  'a cluster is founded when every member of --initial-cluster has said that it has no data: one that is missing may hold an older cluster. Start it, or leave it out of --initial-cluster and add it later';
+  'a cluster is created when every member of --initial-cluster has said that it has no data: one that is missing may hold an older cluster. Start it, or leave it out of --initial-cluster and add it later';
 const OF_OTHER =
   'a member of --initial-cluster belongs to another cluster. To join that one, add this member to it (etcdctl member add) and start this member with --initial-cluster-state existing. To found a cluster together, start all of them with the same --initial-cluster and --initial-cluster-token';
 

@@ -107,7 +107,7 @@ function idOf(text: string, path: string): bigint {
 }
 
 function notARecord(path: string): StoreError {
-  return new StoreError('CORRUPT', `${path} does not say how the cluster of this member was founded`);
+  return new StoreError('CORRUPT', `${path} does not say how the cluster of this member was created`);
 }
 
 function pathOf(dataDir: string): string {

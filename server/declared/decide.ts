@@ -104,7 +104,7 @@ function adviseIfNoneIsLeft({ config, directory, peers }: StartState): string {
     return '';
   const own = directory.type === 'unusable' ? [config.name] : [];
   const unusable = [...own, ...peers.flatMap(({ name, status }) => (status?.isEmpty ? [] : name))].sort();
-  return `. No declared member has usable data; if another member has, declare it. To found or restore a cluster instead, start ${unusable.join(', ')} with empty volumes, which gives up their old data`;
+  return `. No declared member has usable data; if another member has, declare it. To create or restore a cluster instead, start ${unusable.join(', ')} with empty volumes, which gives up their old data`;
 }
 
 /** Reports whether the cluster has a place for this very directory, from its founding or from `etcdctl member add`. */

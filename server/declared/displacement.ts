@@ -125,7 +125,7 @@ export function describeOtherCluster({ own, foreign }: Displacement): string {
     successor: `was ${began} at ${new Date(foreign.generation.beganMs).toISOString()}`,
     predecessor: hasOutlived ? 'has kept running since before this one began' : 'is the original of this one',
     older: 'has older data',
-    newer: 'was founded later',
+    newer: 'was created later',
   }[relate(own, foreign)];
   return `${nameOf(foreign)} belongs to another cluster, which ${relation}`;
 }

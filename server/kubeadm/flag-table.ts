@@ -166,7 +166,7 @@ const OF_CONTROLLERS: readonly Group[] = [
   ],
   ['harmless', OWN_LOG, LOGGING],
   ['noted', "this port closes; scrape the masters' metrics instead", 'bind-address=127.0.0.1|::1'],
-  ['reported', "a gate differs from its default, and from the API server's or Keelson ignores it", 'feature-gates'],
+  ['reported', "a changed gate differs from the API server's, or Keelson ignores it", 'feature-gates'],
   ['reported', "it differs from the API server's", 'emulated-version min-compatibility-version'],
   [
     'blocked',
@@ -215,7 +215,7 @@ const MANAGER: readonly Group[] = [
   ],
   [
     'noted',
-    'FlexVolume drivers that attach volumes stop working; those that only mount do not',
+    'FlexVolume drivers stop working if they attach volumes; drivers that only mount keep working',
     'flex-volume-plugin-dir',
   ],
   ['noted', 'classes with the provisioner kubernetes.io/host-path get no volumes', 'enable-hostpath-provisioner=false'],

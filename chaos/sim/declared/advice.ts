@@ -21,7 +21,7 @@ const READERS: readonly Reader[] = [
   [/declare and start/, ({ release }) => release.tryUpgrade({ replicas: release.pods.length })],
   [new RegExp(String.raw`To join that cluster, start (s\d) with an empty volume, ${LOSS}`), empty],
   [
-    /To found or restore a cluster instead, start ([s\d, ]+) with empty volumes/,
+    /To create or restore a cluster instead, start ([s\d, ]+) with empty volumes/,
     (scene, [names = '']) => scene.release.replaceVolumes(named(scene, names)),
   ],
   [

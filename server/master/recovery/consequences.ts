@@ -54,7 +54,7 @@ export async function findConsequences(
     });
   } catch (error) {
     const unknown = [
-      `no forecast could be made, so no volume is protected, and finished work and deleted tokens may return: ${messageOf(error)}`,
+      `no forecast could be made, so no volume is protected, and finished work and deleted tokens may return (see docs/reference/recovery-plan.md#if-the-forecast-fails before you resume the controllers): ${messageOf(error)}`,
     ];
     return { effects: [], kinds: [], unknown, keptVolumes: [], corrections: [], needsPause: true };
   }

@@ -99,7 +99,7 @@ function remedyForDown(member: MemberStatus, cluster: Observation): Remedy {
   if (!member.isUntrusted) return remedyIfReplaced(cluster) ?? startOrRemove('member-down', member);
   return {
     actions: ['remove', 'rejoin', 'resume'],
-    remedy: `it has another CA; if it lost its data and founded a new cluster, ${removalOf(member)}, move its data away and join again; if you have resumed this cluster, instead stop all masters, and on each, run keelson cluster resume`,
+    remedy: `it has another CA; if it lost its data and created a new cluster, ${removalOf(member)}, move its data away and join again; if you have resumed this cluster, instead stop all masters, and on each, run keelson cluster resume`,
   };
 }
 

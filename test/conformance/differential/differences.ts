@@ -155,7 +155,7 @@ export const FILE_HASH: Difference = {
   id: 'file-hash',
   area: 'Maintenance',
   etcd: 'Hash covers the whole database, including the members and the version of its layout.',
-  keelson: 'Hash covers the same data with the same method, but has another value.',
+  keelson: 'Hash uses the same method. Its value differs, because the members differ.',
   why: 'The two clusters in the comparison have different members, and the hash includes them.',
   ours: (theirs, is) => but(theirs, () => ({ hash: (is.messages[0] as Fields | undefined)?.['hash'] })),
 };
@@ -174,7 +174,8 @@ export const DOWNGRADE: Difference = {
   id: 'downgrade',
   area: 'Maintenance',
   etcd: 'Can be downgraded to the minor version before its own.',
-  keelson: 'InvalidArgument, `etcdserver: invalid downgrade target version`, for every version.',
+  keelson:
+    'InvalidArgument, `etcdserver: invalid downgrade target version`, for every version. Use a snapshot to move to etcd.',
   why: 'No version of etcd can read the data directory. To return to etcd, use a snapshot.',
   ours: rejects(3, 'etcdserver: invalid downgrade target version'),
 };

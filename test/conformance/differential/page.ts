@@ -21,7 +21,7 @@ const TAIL = `
 There are three more differences:
 
 - One watch response can have the events of several revisions, even if the watcher keeps up.
-- A campaign fails if its lease ends while it waits. etcd reports it as the leader.
+- An election's campaign fails if its lease ends during the wait. etcd makes that candidate the leader.
 - A put with \`ignore_value\` fails with \`etcdserver: key not found\` if its transaction has deleted the key. etcd
   exits.
 
