@@ -19,7 +19,7 @@ function formatLimit({ sections }: Headline): string {
   if (cores.length === 0) return limit;
   return `${limit} To write as fast as one Keelson
   master, Kubernetes needs an estimated [${rangeText(cores)} cores](${RESULTS}#cores-that-match-one-master),
-  depending on the load and on the master's number of [API-server processes](docs/operating/sizing.md#api-server-processes).`;
+  depending on the load and on the number of [API-server processes](docs/operating/sizing.md#api-server-processes).`;
 }
 
 function formatPerformance(results: Headline): string {

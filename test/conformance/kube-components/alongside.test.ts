@@ -13,7 +13,7 @@ import { eventually } from '../../kit/wait.ts';
 import { readManual } from '../doc-steps.ts';
 import { CONTROLLER_MANAGER, SCHEDULER, SKIP } from './kit.ts';
 
-const PAGE = readManual('operating/configuration.md');
+const [, PAGE = ''] = readManual('operating/configuration.md').split('\n## Controllers and the scheduler');
 const [OWN_PROFILE = '', SECOND_PROFILE = ''] = PAGE.match(/(?<=```yaml\n)[^`]*/g) ?? [];
 const [TABLE = ''] = readManual('reference/controllers.md').split('\n## Devices');
 const [DEFAULT, SYSTEM, NODES] = ['/api/v1/namespaces/default', '/api/v1/namespaces/kube-system', '/api/v1/nodes'];
