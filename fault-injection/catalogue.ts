@@ -1,3 +1,4 @@
+import { renamed } from './former-names.ts';
 import { INJECT_LIMITS } from './limits.ts';
 import type { ClientFault, Count, Fault, Match, Target } from './types.d.ts';
 
@@ -89,9 +90,6 @@ export const FAULT_KINDS: Readonly<Record<Fault['kind'], { summary: string; fiel
   'cut-off': { summary: 'block all traffic between a user and the cluster', fields: ['user', 'forMs'] },
 };
 
-/** The other name of `lose-response`, under which `keelson chaos test` reports it. */
-export const LOST_RESPONSE = 'lost-response';
-
 const REQUIRED: readonly Field[] = ['user', 'code'];
 
 const isKind = (kind: unknown): kind is Fault['kind'] => typeof kind === 'string' && Object.hasOwn(FAULT_KINDS, kind);
@@ -101,8 +99,7 @@ export function parseFault(value: unknown): Fault {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new TypeError(`a fault must be an object, not ${JSON.stringify(value)}`);
   const given = new Map(Object.entries(value).filter(([, field]) => field !== undefined));
-  if (given.get('kind') === LOST_RESPONSE) given.set('kind', 'lose-response');
-  const kind = given.get('kind');
+  const kind = renamed('inject', given.get('kind')) ?? given.get('kind');
   if (!isKind(kind))
     throw new TypeError(`unknown fault ${JSON.stringify(kind)}; the kinds are ${Object.keys(FAULT_KINDS).join(', ')}`);
   const { fields } = FAULT_KINDS[kind];
@@ -118,7 +115,7 @@ export function parseFault(value: unknown): Fault {
   }
   if (given.get('realistic') === true && given.get('code') === 409)
     throw new TypeError('error: a realistic 409 is not forged; inject the fault "conflict"');
-  return structuredClone(Object.fromEntries(given)) as Fault;
+  return structuredClone({ ...Object.fromEntries(given), kind }) as Fault;
 }
 
 export const targetsUser = (fault: Fault): fault is AimedFault => 'user' in fault;

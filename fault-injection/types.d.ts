@@ -113,7 +113,7 @@ export type ClientFault = Lasting &
     | { readonly kind: 'cut-off' }
   );
 
-/** Another spelling of `lose-response`. Results always have the latter. */
+/** The former name of `lose-response`. Results always have the current one. */
 export type LostResponse = Omit<Extract<ClientFault, { kind: 'lose-response' }>, 'kind'> & {
   readonly kind: 'lost-response';
 };

@@ -1,11 +1,8 @@
 import { counted } from '../base/counted.ts';
 import { messageOf } from '../base/error-message.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { INTERRUPTED, TIMED_OUT } from './session.ts';
 import { type Failure, seconds, type UntriedFault, type Verdict } from './verdict.ts';
-
-/** The reasons for which a search is cancelled. */
-export const INTERRUPTED = new Error('interrupted');
-export const TIMED_OUT = new Error('timed out');
 
 type Results = Pick<
   Verdict,

@@ -1,7 +1,8 @@
 import { Prng } from '../base/prng.ts';
-import { type Fault, OUTAGES, REJECTIONS, type Trigger } from './fault.ts';
+import { type Fault, OUTAGES, type Stall, type Trigger } from './fault.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { canReject } from './requests.ts';
+import type { FaultGroup, FaultSelector } from './vocabulary.ts';
 
 /** What a baseline run did. */
 export interface Trace {
@@ -13,10 +14,6 @@ export interface Trace {
   /** Whether several replicas compete for a lease. */
   readonly hasElection: boolean;
 }
-
-/** The groups of faults that `--faults` selects. */
-export const FAULT_GROUPS = ['kill', 'write', 'read', 'watch', 'stale', 'leader', 'control-plane'] as const;
-export type FaultGroup = (typeof FAULT_GROUPS)[number];
 
 /** Faults of one kind, the most promising first. */
 interface Family {
@@ -34,10 +31,10 @@ interface Family {
  */
 export function systematicRuns(
   trace: Trace,
-  groups: readonly FaultGroup[],
+  selectors: readonly FaultSelector[],
   isWanted: (fault: Fault) => boolean = () => true,
 ): readonly (readonly Fault[])[] {
-  const ranked = familiesOf(trace, groups).flatMap(({ members, spacing, isLasting }) => {
+  const ranked = familiesOf(trace, selectors).flatMap(({ members, spacing, isLasting }) => {
     const wanted = members.filter(isWanted);
     const runs = isLasting === true ? wanted.map((one) => [one]) : packed(wanted);
     return runs.map((run, i) => ({ run, rank: (i + 0.5) * spacing }));
@@ -64,7 +61,7 @@ export function filledRuns(runs: readonly (readonly Fault[])[]): readonly (reado
 }
 
 /** Returns the step in which a fault takes effect. A stale list follows all steps. */
-export const stepOf = ({ kind, at }: Fault): number => (kind === 'stale-list' ? Infinity : at.step);
+export const stepOf = ({ kind, at }: Fault): number => (kind === 'stale-read' ? Infinity : at.step);
 
 function canShareRun(a: Fault, b: Fault): boolean {
   const staysApart = (one: Fault): boolean =>
@@ -76,9 +73,13 @@ function canShareRun(a: Fault, b: Fault): boolean {
 }
 
 /** Yields runs of two to four faults without end, unless there are no faults. A seed determines the sequence. */
-export function* randomRuns(trace: Trace, groups: readonly FaultGroup[], seed: number): Generator<readonly Fault[]> {
+export function* randomRuns(
+  trace: Trace,
+  selectors: readonly FaultSelector[],
+  seed: number,
+): Generator<readonly Fault[]> {
   const random = new Prng(seed);
-  const families = familiesOf(trace, groups).filter(({ members }) => members.length > 0);
+  const families = familiesOf(trace, selectors).filter(({ members }) => members.length > 0);
   const outages = families.filter(({ group }) => group === 'control-plane');
   while (families.length > 0) {
     const run = new Map<string, Fault>();
@@ -93,19 +94,20 @@ export function* randomRuns(trace: Trace, groups: readonly FaultGroup[], seed: n
   }
 }
 
-function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Family[] {
+function familiesOf(trace: Trace, selectors: readonly FaultSelector[]): readonly Family[] {
   const own = rankWrites(trace.writes);
   const stalls = stallsOf(trace);
-  const held = (ending: 'expire' | 'deliver' | 'cut'): readonly Fault[] =>
-    stalls.map((stall) => ({ kind: 'hold-watch', ...stall, ending }));
+  const held = (kind: Stall['kind']): readonly Fault[] => stalls.map((stall) => ({ kind, ...stall }));
   const elections = (writes: readonly Trigger[]): readonly Trigger[] => (trace.hasElection ? writes : []);
   const firstOfWorkload = trace.writes.filter(({ by }) => by === 'workload').slice(0, 1);
-  const rejected = (requests: readonly Trigger[], status: (typeof REJECTIONS)[number]): readonly Fault[] =>
-    requests.filter((at) => canReject(at, status)).map((at) => ({ kind: 'reject', at, status }));
+  const rejected = (requests: readonly Trigger[], code: 500 | 409 | 429): readonly Fault[] =>
+    requests
+      .filter((at) => canReject(at, code))
+      .map((at) => (code === 409 ? { kind: 'conflict', at } : { kind: 'error', at, code }));
   const reads = rankReads(trace);
   const families: readonly Family[] = [
     { group: 'kill', spacing: 1, members: own.map((at) => ({ kind: 'kill', at })) },
-    { group: 'watch', spacing: 1, members: held('expire') },
+    { group: 'watch', spacing: 1, members: held('expire-watch') },
     { group: 'stale', spacing: 1, members: staleListsOf(trace, 'workload'), isLasting: true },
     { group: 'stale', spacing: 4, members: staleListsOf(trace, 'program'), isLasting: true },
     {
@@ -116,18 +118,25 @@ function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Famil
     },
     { group: 'write', spacing: 3, members: own.map((at) => ({ kind: 'lose-response', at })) },
     { group: 'watch', spacing: 4, members: skipsOf(trace), isLasting: true },
-    { group: 'watch', spacing: 5, members: held('deliver') },
-    ...REJECTIONS.map(
-      (status, i): Family => ({ group: 'write', spacing: 4 * (i + 1), members: rejected(own, status) }),
-    ),
+    { group: 'watch', spacing: 5, members: held('delay-watch') },
+    { group: 'write', spacing: 4, members: rejected(own, 500) },
+    { group: 'write', spacing: 8, members: rejected(own, 409) },
+    { group: 'write', spacing: 12, members: rejected(own, 429) },
     { group: 'read', spacing: 3, members: rejected(reads, 500) },
     { group: 'read', spacing: 12, members: rejected(reads, 429) },
     { group: 'control-plane', spacing: 6, members: outagesOf(own.length > 0 ? own : trace.writes) },
     { group: 'leader', spacing: 10, members: elections(own).map((at) => ({ kind: 'freeze', at })), isLasting: true },
-    { group: 'watch', spacing: 12, members: held('cut') },
+    { group: 'watch', spacing: 12, members: held('cut-watch') },
   ];
-  return families.filter(({ group }) => groups.includes(group));
+  return families.map((family) => ({
+    ...family,
+    members: family.members.filter((fault) => isSelected(fault, family.group, selectors)),
+  }));
 }
+
+/** Reports whether `--faults` names the kind or the group of a fault. */
+export const isSelected = ({ kind }: Fault, group: FaultGroup, selectors: readonly FaultSelector[]): boolean =>
+  selectors.includes(group) || selectors.includes(kind);
 
 /**
  * Returns the program's writes, with those last that repeat a reaction to the same kind of write by the workload.
@@ -192,7 +201,7 @@ function skipsOf({ writes, watched }: Trace): readonly Fault[] {
     if (through.by !== 'workload' || !watched.has(resource)) return [];
     const at = last.get(resource);
     last.set(resource, through);
-    return at === undefined ? [] : [{ kind: 'hold-watch', at, through, resource, ending: 'expire' }];
+    return at === undefined ? [] : [{ kind: 'expire-watch', at, through, resource }];
   });
   return skips.sort((a, b) => harmFirst(a.at, b.at));
 }
@@ -204,7 +213,7 @@ function staleListsOf({ writes, watched }: Trace, side: Trigger['by']): readonly
   return past
     .filter(({ by, nth }) => by === side && (by === 'workload' || nth === 1))
     .sort(harmFirst)
-    .map((at) => ({ kind: 'stale-list', at, resource: resourceOf(at) }));
+    .map((at) => ({ kind: 'stale-read', at, resource: resourceOf(at) }));
 }
 
 /** Returns each outage once per step. Steps start with different outages, so that the first runs try all of them. */
@@ -235,7 +244,7 @@ function packed(members: readonly Fault[]): readonly (readonly Fault[])[] {
 /** Reports whether a run can take another fault without driving up the backoff of one of the program's watches. */
 function fits(run: readonly Fault[], next: Fault): boolean {
   const breaks = (one: Fault): boolean =>
-    one.kind === 'control-plane' || (one.kind === 'hold-watch' && one.ending !== 'deliver');
+    one.kind === 'control-plane' || one.kind === 'expire-watch' || one.kind === 'cut-watch';
   const isSameWatch = (one: Fault): boolean =>
     !('resource' in one && 'resource' in next) || one.resource === next.resource;
   return !breaks(next) || run.filter((one) => breaks(one) && isSameWatch(one)).length < RUNNER_LIMITS.watchBreaks;

@@ -1,5 +1,7 @@
-import { LOST_RESPONSE } from '../fault-injection/catalogue.ts';
-import { isObject, type Json, type JsonObject } from './state/entry.ts';
+import type { ControlPlaneFault } from '../fault-injection/types.d.ts';
+import { count, objectOf, oneOf } from './replay-format.ts';
+import type { JsonObject } from './state/entry.ts';
+import { FAULT_KINDS } from './vocabulary.ts';
 
 /** The nth request with this verb and resource that one side sends during a step. Reads count once per object. */
 export interface Trigger {
@@ -28,36 +30,36 @@ export const identityOf = (value: Trigger | Fault): string =>
 
 /** In the order in which a search tries them. */
 const OUTAGE_TEXTS = {
-  'kill-leader': 'the leading master is killed',
+  kill: 'the leading master is killed',
   'lose-quorum': 'the control plane loses its quorum',
   compact: 'the store is compacted',
-  'freeze-leader': 'the leading master freezes',
-  'restart-all': 'all masters restart',
-  'partition-leader': 'the leading master is cut off from the others',
+  freeze: 'the leading master freezes',
+  restart: 'all masters restart',
+  partition: 'the leading master is cut off from the others',
   'fill-disk': "the masters' disks are full",
   restore: 'a backup is taken, and restored a moment later,',
-};
+} satisfies Partial<Record<ControlPlaneFault['kind'], string>>;
 export type Outage = keyof typeof OUTAGE_TEXTS;
 export const OUTAGES = Object.keys(OUTAGE_TEXTS) as readonly Outage[];
-export const REJECTIONS = [500, 409, 429] as const;
 /** A search does not take permissions away, but a replay file may. */
-const STATUSES = [...REJECTIONS, 403] as const;
-const WATCH_ENDINGS = ['expire', 'deliver', 'cut'] as const;
+const CODES = [500, 429, 403] as const;
+
+/** A watch that stalls at a write. The kind says how the stall ends. */
+export interface Stall {
+  readonly kind: keyof typeof ENDING_TEXTS;
+  readonly at: Trigger;
+  readonly resource: string;
+  /** A later write that the watch misses too. */
+  readonly through?: Trigger;
+}
 
 /** A fault, and the write at which it begins. */
-export type Fault = { readonly at: Trigger } & (
-  | { readonly kind: 'kill' | 'lose-response' | 'lose-lease' | 'freeze' }
-  | { readonly kind: 'reject'; readonly status: (typeof STATUSES)[number] }
-  | {
-      readonly kind: 'hold-watch';
-      readonly resource: string;
-      readonly ending: (typeof WATCH_ENDINGS)[number];
-      /** A later write that the watch misses too. */
-      readonly through?: Trigger;
-    }
-  | { readonly kind: 'stale-list'; readonly resource: string }
-  | { readonly kind: 'control-plane'; readonly outage: Outage }
-);
+export type Fault =
+  | { readonly kind: 'kill' | 'lose-response' | 'conflict' | 'lose-lease' | 'freeze'; readonly at: Trigger }
+  | { readonly kind: 'error'; readonly at: Trigger; readonly code: (typeof CODES)[number] }
+  | Stall
+  | { readonly kind: 'stale-read'; readonly at: Trigger; readonly resource: string }
+  | { readonly kind: 'control-plane'; readonly at: Trigger; readonly outage: Outage };
 
 /** Returns a phrase such as `the program's 2nd create of secrets in step 1`. */
 export function describeTrigger({ step, by, verb, resource, nth, object }: Trigger): string {
@@ -65,7 +67,15 @@ export function describeTrigger({ step, by, verb, resource, nth, object }: Trigg
   return `the ${by}'s ${nth === 1 ? '' : `${nth}${suffix} `}${verb} of ${resource} ${step === 0 ? 'at its start' : `in step ${step}`}${object ? ` (${object})` : ''}`;
 }
 
-export const ENDING_TEXTS = { expire: 'ends with 410 Gone', deliver: 'catches up', cut: 'is cut' } as const;
+export const ENDING_TEXTS = {
+  'expire-watch': 'ends with 410 Gone',
+  'delay-watch': 'catches up',
+  'cut-watch': 'is cut',
+} as const;
+
+/** Returns the name of a fault, as `keelson chaos inject` has it, and its description. */
+export const labelOf = (fault: Fault): string =>
+  `${fault.kind === 'control-plane' ? fault.outage : fault.kind}: ${describeFault(fault)}`;
 
 /** Returns one sentence, without a full stop. */
 export function describeFault(fault: Fault): string {
@@ -75,53 +85,48 @@ export function describeFault(fault: Fault): string {
       return `SIGKILL right after ${write}`;
     case 'lose-response':
       return `${write} succeeds, but the response is lost`;
-    case 'reject':
-      return `${write} fails with ${fault.status}${fault.status === 409 ? ' after a concurrent write' : ''}`;
+    case 'error':
+      return `${write} fails with ${fault.code}`;
+    case 'conflict':
+      return `${write} fails with 409 after a concurrent write`;
     case 'lose-lease':
       return `the leader cannot renew its lease, from step ${fault.at.step} on`;
     case 'freeze':
       return `the leader freezes after ${write}, until the workload ends`;
-    case 'hold-watch': {
+    case 'delay-watch':
+    case 'expire-watch':
+    case 'cut-watch': {
       const through = fault.through === undefined ? '' : ` through ${describeTrigger(fault.through)}`;
-      return `the watch of ${fault.resource} stalls from ${write}${through}, then ${ENDING_TEXTS[fault.ending]}`;
+      return `the watch of ${fault.resource} stalls from ${write}${through}, then ${ENDING_TEXTS[fault.kind]}`;
     }
-    case 'stale-list':
+    case 'stale-read':
       return `after the workload, the program restarts and lists ${fault.resource} as they were right after ${write}`;
     case 'control-plane':
       return `${OUTAGE_TEXTS[fault.outage]} at ${write}`;
   }
 }
 
-const KINDS = [
-  'kill',
-  'lose-response',
-  'reject',
-  'lose-lease',
-  'freeze',
-  'hold-watch',
-  'stale-list',
-  'control-plane',
-] as const;
-
 /** Checks a fault of a replay file. Errors: TypeError that names the field. */
-export function parseFault(value: Json, steps: number): Fault {
-  const fields = objectOf(value, 'a fault');
-  const kind = fields['kind'] === LOST_RESPONSE ? 'lose-response' : oneOf(fields, 'kind', KINDS);
+export function parseFault(fields: JsonObject, steps: number): Fault {
+  const kind = oneOf(fields, 'kind', FAULT_KINDS);
   const at = parseTrigger(objectOf(fields['at'], '"at"'), steps);
   switch (kind) {
     case 'kill':
     case 'lose-response':
+    case 'conflict':
     case 'lose-lease':
     case 'freeze':
       return { kind, at };
-    case 'reject':
-      return { kind, at, status: oneOf(fields, 'status', STATUSES) };
-    case 'hold-watch': {
+    case 'error':
+      return { kind, at, code: oneOf(fields, 'code', CODES) };
+    case 'delay-watch':
+    case 'expire-watch':
+    case 'cut-watch': {
       const { through } = fields;
       const until = through === undefined ? {} : { through: parseTrigger(objectOf(through, '"through"'), steps) };
-      return { kind, at, resource: word(fields, 'resource'), ending: oneOf(fields, 'ending', WATCH_ENDINGS), ...until };
+      return { kind, at, resource: word(fields, 'resource'), ...until };
     }
-    case 'stale-list':
+    case 'stale-read':
       return { kind, at, resource: word(fields, 'resource') };
     case 'control-plane':
       return { kind, at, outage: oneOf(fields, 'outage', OUTAGES) };
@@ -135,7 +140,7 @@ function parseTrigger(fields: JsonObject, steps: number): Trigger {
     by: oneOf(fields, 'by', ['program', 'workload'] as const),
     verb: word(fields, 'verb'),
     resource: word(fields, 'resource'),
-    nth: count(fields, 'nth', [1, 1_000_000]),
+    nth: count(fields, 'nth'),
     ...(counts !== undefined && { counts: oneOf(fields, 'counts', ['changes'] as const) }),
     ...(typeof name === 'string' && { name }),
     ...(isConditional === true && { isConditional }),
@@ -143,26 +148,8 @@ function parseTrigger(fields: JsonObject, steps: number): Trigger {
   };
 }
 
-function objectOf(value: Json | undefined, what: string): JsonObject {
-  if (!isObject(value)) throw new TypeError(`${what} must be an object`);
-  return value;
-}
-
-function oneOf<T extends string | number>(fields: JsonObject, name: string, allowed: readonly T[]): T {
-  const found = allowed.find((one) => String(one) === String(fields[name]).toLowerCase());
-  if (found === undefined) throw new TypeError(`"${name}" must be one of ${allowed.join(', ')}`);
-  return found;
-}
-
 function word(fields: JsonObject, name: string): string {
   const value = fields[name];
   if (typeof value !== 'string' || value === '') throw new TypeError(`"${name}" must be a string that is not empty`);
   return value.toLowerCase();
-}
-
-function count(fields: JsonObject, name: string, [min, max]: readonly [number, number]): number {
-  const value = fields[name];
-  if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max)
-    throw new TypeError(`"${name}" must be a whole number from ${min} to ${max}`);
-  return value;
 }

@@ -2,6 +2,7 @@ import { section } from '../config/setting.ts';
 import { RELEASE_ROW } from '../config/table/release.ts';
 import { MAX_NODES } from '../workloads/nodes/limits.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { FAULT_GROUPS } from './vocabulary.ts';
 
 /** Joins the values of a repeated flag. No argument can contain it. */
 export const COMMAND_SEPARATOR = '\0';
@@ -146,8 +147,8 @@ export const CHAOS_SEARCH_FLAGS = section(
     },
     faults: {
       type: 'list',
-      value: 'GROUPS',
-      help: 'groups of faults to use: kill, write, read, watch, stale, leader, control-plane (default: all)',
+      value: 'FAULTS',
+      help: `faults to use: kinds such as conflict, or the groups ${FAULT_GROUPS.join(', ')} (default: all)`,
     },
     seed: { type: 'integer', min: 0, max: 2 ** 32 - 1, default: '1', help: 'seed of the random runs' },
     shard: { type: 'text', value: 'I/N', default: '1/1', help: 'try only the Ith of N parts of the faults' },

@@ -84,6 +84,8 @@ export const RUNNER_LIMITS = {
   shownOutputLines: 10,
   /** Findings of one run that are printed; the reports have all. */
   shownFindings: 8,
+  /** Unconfirmed findings, and names in a list, that the text of either command has. */
+  shownItems: 10,
   /** Deadline of one call to the store. */
   storeCallMs: 2000,
   /** Deadline for the store to serve and for its mirror to be complete. */

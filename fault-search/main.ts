@@ -1,28 +1,28 @@
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../base/error-message.ts';
 import { type Given, givenOf } from '../config/flag.ts';
-import { invalidValue, UsageError } from '../config/usage-error.ts';
+import { invalidValue } from '../config/usage-error.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
-import { conclude, INTERRUPTED, TIMED_OUT } from './conclusion.ts';
-import { FAULT_GROUPS } from './explore.ts';
+import { conclude } from './conclusion.ts';
 import { CannotTest, FINDING_KINDS } from './finding.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from './flags.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { Oracle } from './oracle.ts';
 import { readReplay } from './replay-file.ts';
-import { type SearchReport, writeReports } from './report/files.ts';
+import { writeReports } from './report/of-run.ts';
+import type { Report } from './report/publish.ts';
 import { Search, type SearchOptions } from './search.ts';
-import { positiveMs, type Settings, settingsOf, type TestDefinition } from './settings.ts';
+import { createReportFolder, positiveMs, progress, startDeadlines, TIMED_OUT } from './session.ts';
+import { type Settings, settingsOf, type TestDefinition } from './settings.ts';
 import { withShortDelays } from './simulation.ts';
 import { glob } from './state/ignore.ts';
 import { Timeline } from './timeline.ts';
 import type { Verdict } from './verdict.ts';
+import { FAULT_GROUPS, FAULT_KINDS, parseSelectors } from './vocabulary.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
-export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchReport> {
+export function chaosRun(test: TestDefinition, flags: Given): Promise<Report> {
   const options = searchOptions(parseFlags(CHAOS_SEARCH_FLAGS, givenOf(CHAOS_SEARCH_FLAGS, flags)));
   // Checks run only at the end, when one kind of fault may have hidden the effect of another.
   const mixesKinds = !test.flags.has('check');
@@ -30,7 +30,7 @@ export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchRepo
 }
 
 /** Runs `keelson chaos replay`. A `program` that is not empty replaces the file's. Errors: UsageError. */
-export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<SearchReport> {
+export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<Report> {
   const { test, faults } = readReplay(path, program);
   if (test.directory !== process.cwd()) progress(`running in ${test.directory}`);
   const overridden = { ...test, flags: new Map([...test.flags, ...givenOf(CHAOS_TEST_FLAGS, flags)]) };
@@ -38,15 +38,9 @@ export function chaosReplay(path: string, program: readonly string[], flags: Giv
 }
 
 function searchOptions(flags: Flags<typeof CHAOS_SEARCH_FLAGS>): SearchOptions {
-  const names = flags.has('faults') ? flags.get('faults').map((name) => name.toLowerCase()) : FAULT_GROUPS;
-  const groups = FAULT_GROUPS.filter((group) => names.includes(group));
-  if (groups.length === 0 || groups.length < new Set(names).size)
-    throw new UsageError(
-      `invalid value "${flags.get('faults')}" for --faults: must be some of ${FAULT_GROUPS.join(', ')}`,
-    );
   return {
     runs: flags.get('runs'),
-    groups,
+    selectors: parseSelectors(flags.has('faults') ? flags.get('faults') : undefined, [...FAULT_GROUPS, ...FAULT_KINDS]),
     seed: flags.get('seed'),
     keepsGoing: flags.get('keep-going'),
     shard: parseShard(flags.get('shard')),
@@ -75,26 +69,19 @@ function defaultJobs({ setup, check, deploy }: Settings): number {
   return Math.min(RUNNER_LIMITS.jobsPerCore * availableParallelism(), RUNNER_LIMITS.defaultJobs);
 }
 
-const progress = (line: string): void => void process.stderr.write(`${line}\n`);
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-
 /** Runs a search until it ends, its time is up or a signal arrives, and writes the reports in each case. */
 async function session(
   what: Pick<Verdict, 'command' | 'test'>,
   given: Given,
   work: (search: Search) => Promise<void>,
-): Promise<SearchReport> {
+): Promise<Report> {
   const flags = parseFlags(CHAOS_SESSION_FLAGS, givenOf(CHAOS_SESSION_FLAGS, given));
   const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags.get('timeout'), 'timeout')];
   await settings.deploy?.release();
-  createDirectory(flags.get('report-dir'));
-  const cancel = new AbortController();
-  const interrupt = (): void => cancel.abort(INTERRUPTED);
-  for (const signal of SIGNALS) process.on(signal, interrupt);
-  const timer = setTimeout(() => cancel.abort(TIMED_OUT), timeoutMs);
+  createReportFolder(flags.get('report-dir'));
+  const deadlines = startDeadlines({ timeoutMs });
   const deadlineMs = performance.now() + timeoutMs;
-  const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), signal: cancel.signal, deadlineMs };
+  const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), signal: deadlines.session, deadlineMs };
   try {
     const found = await withShortDelays(settings, (quick) => conduct(quick, work, options));
     // The report names its files as the user named the folder.
@@ -103,8 +90,7 @@ async function session(
       given.get('report-dir') ?? CHAOS_SESSION_FLAGS['report-dir'].default,
     );
   } finally {
-    clearTimeout(timer);
-    for (const signal of SIGNALS) process.off(signal, interrupt);
+    deadlines.close();
   }
 }
 
@@ -141,12 +127,4 @@ async function conduct(
   const planned = search.plan?.size ?? RUNNER_LIMITS.attempts;
   const runsLeft = error === TIMED_OUT || search.isOutOfTime ? planned - found.runs.length : 0;
   return { ...found, ...conclude(found, { error, undecided, runsLeft }) };
-}
-
-function createDirectory(path: string): void {
-  try {
-    mkdirSync(path, { recursive: true });
-  } catch (error) {
-    throw new UsageError(`--report-dir: cannot create ${path}: ${messageOf(error).split(', ')[0]}`);
-  }
 }

@@ -6,18 +6,9 @@ import { RUNNER_LIMITS } from './limits.ts';
 /** Schedules a fault of the control plane at a write. */
 export function scheduleOutage(write: Trigger, outage: Outage, context: FaultContext): void {
   if (outage === 'restore') restore(write, context);
-  else interrupt(write, OUTAGE_FAULTS[outage], context);
+  else if (outage === 'restart' || outage === 'fill-disk') interrupt(write, { kind: outage, target: 'all' }, context);
+  else interrupt(write, { kind: outage }, context);
 }
-
-const OUTAGE_FAULTS: Readonly<Record<Exclude<Outage, 'restore'>, ControlPlaneFault>> = {
-  'kill-leader': { kind: 'kill' },
-  'freeze-leader': { kind: 'freeze' },
-  'partition-leader': { kind: 'partition' },
-  'restart-all': { kind: 'restart', target: 'all' },
-  'lose-quorum': { kind: 'lose-quorum' },
-  'fill-disk': { kind: 'fill-disk', target: 'all' },
-  compact: { kind: 'compact' },
-};
 
 function interrupt(write: Trigger, fault: ControlPlaneFault, context: FaultContext): void {
   const { fixture, at, background, begin } = context;

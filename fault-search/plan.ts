@@ -1,22 +1,15 @@
 import { createHash } from 'node:crypto';
-import {
-  FAULT_GROUPS,
-  type FaultGroup,
-  filledRuns,
-  randomRuns,
-  stepOf,
-  systematicRuns,
-  type Trace,
-} from './explore.ts';
+import { filledRuns, isSelected, randomRuns, stepOf, systematicRuns, type Trace } from './explore.ts';
 import { type Fault, identityOf } from './fault.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { TrialResult } from './trial/types.ts';
 import type { Coverage, FaultOutcome, RunRecord } from './verdict.ts';
+import { FAULT_GROUPS, type FaultGroup, type FaultSelector } from './vocabulary.ts';
 
 export interface PlanOptions {
   /** Undefined: all systematic runs, then `RUNNER_LIMITS.randomRuns`. */
   readonly runs: number | undefined;
-  readonly groups: readonly FaultGroup[];
+  readonly selectors: readonly FaultSelector[];
   readonly seed: number;
   /** Whether a systematic run may have faults of several kinds. */
   readonly mixesKinds?: boolean;
@@ -42,12 +35,12 @@ export class SearchPlan {
   #randomLeft: number;
 
   constructor(trace: Trace, options: PlanOptions) {
-    const { runs, groups, seed, shard } = options;
+    const { runs, selectors, seed, shard } = options;
     this.#trace = trace;
     this.#options = options;
-    const systematic = systematicRuns(trace, groups, (fault) => this.#isInShard(fault));
+    const systematic = systematicRuns(trace, selectors, (fault) => this.#isInShard(fault));
     this.#queue = [...(options.mixesKinds ? filledRuns(systematic) : systematic)];
-    this.#random = randomRuns(trace, groups, (seed + shard.index - 1) % 2 ** 32);
+    this.#random = randomRuns(trace, selectors, (seed + shard.index - 1) % 2 ** 32);
     this.#randomLeft = runs ?? Math.ceil(RUNNER_LIMITS.randomRuns / shard.count);
   }
 
@@ -120,7 +113,7 @@ export class SearchPlan {
   }
 
   #outcomeWithoutResult(fault: Fault, group: FaultGroup): FaultOutcome {
-    if (!this.#options.groups.includes(group)) return { type: 'excluded', reason: 'not in --faults' };
+    if (!isSelected(fault, group, this.#options.selectors)) return { type: 'excluded', reason: 'not in --faults' };
     if (!this.#isInShard(fault)) return { type: 'excluded', reason: 'in other shards' };
     const reason = this.#misses.get(identityOf(fault))?.[RUNNER_LIMITS.chances - 1];
     return reason === undefined ? { type: 'open', reason: 'not reached' } : { type: 'untestable', reason };

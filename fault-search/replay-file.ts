@@ -1,16 +1,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
-import { readText } from '../config/files.ts';
 import { rowOf } from '../config/setting.ts';
-import { UsageError } from '../config/usage-error.ts';
 import { type Fault, parseFault } from './fault.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { formatReplay, parseFaults, readReplayFile } from './replay-format.ts';
 import type { TestDefinition } from './settings.ts';
-import { isList, isObject, type Json } from './state/entry.ts';
+import { isList, isObject, type Json, type JsonObject } from './state/entry.ts';
 import type { Failure } from './verdict.ts';
-
-const FORMAT = 'keelson-chaos-replay/1';
 
 export interface Replay {
   readonly test: TestDefinition;
@@ -28,12 +25,12 @@ export function replayText(test: TestDefinition, { faults, findings }: Failure, 
   ]);
   const found = findings.slice(0, RUNNER_LIMITS.shownFindings).map(({ kind, text }) => `${kind}: ${text}`);
   const [directory, program] = [relative(dirname(path), test.directory) || '.', test.program.map(portable)];
-  return `${JSON.stringify({ format: FORMAT, found, directory, program, flags: Object.fromEntries(given), faults }, undefined, 2)}\n`;
+  return formatReplay('run', { found, directory, program, flags: Object.fromEntries(given), faults });
 }
 
 /** Reads a replay file. A `program` that is not empty replaces the file's. Errors: UsageError. */
 export function readReplay(path: string, program: readonly string[] = []): Replay {
-  const { test, faults } = parseFile(path);
+  const { test, faults } = readReplayFile(path, 'run', replayOf);
   const directory = directoryOf(test, path);
   const isLocal = (word: string): boolean => directory !== process.cwd() && /[./]/.test(word) && existsSync(word);
   const given = program.map((word) => (isLocal(word) ? resolve(word) : word));
@@ -51,24 +48,7 @@ function directoryOf({ directory, program, flags }: TestDefinition, path: string
   return filesIn('.') >= Math.max(filesIn(recorded), Number(isAbsolute(directory))) ? process.cwd() : recorded;
 }
 
-function parseFile(path: string): Replay {
-  const text = readText(path, 'replay');
-  try {
-    if (text.trim() === '') throw new TypeError('the file is empty');
-    return replayOf(JSON.parse(text) as Json);
-  } catch (error) {
-    if (error instanceof SyntaxError) throw new UsageError(`${path} is not JSON: ${error.message}`);
-    if (error instanceof TypeError) throw new UsageError(`${path}: ${error.message}`);
-    throw error;
-  }
-}
-
-function replayOf(file: Json): Replay {
-  if (isObject(file) && String(file['format']).startsWith('keelson-chaos-test/'))
-    throw new TypeError('this file is from keelson chaos test; use keelson chaos test --replay FILE -- COMMAND');
-  if (!isObject(file) || file['format'] !== FORMAT)
-    throw new TypeError(`not a replay file of this version: "format" must be "${FORMAT}"`);
-  const { directory, program = [], flags, faults } = file;
+function replayOf({ directory, program = [], flags, faults }: JsonObject): Replay {
   if (!isObject(flags)) throw new TypeError('"flags" must be an object');
   if (!isList(faults) || faults.length > RUNNER_LIMITS.maxFaults)
     throw new TypeError(`"faults" must be a list of at most ${RUNNER_LIMITS.maxFaults} faults`);
@@ -85,13 +65,7 @@ function replayOf(file: Json): Replay {
       program: wordsOf(program, 'program'),
       flags: given,
     },
-    faults: faults.map((fault, i) => {
-      try {
-        return parseFault(fault, steps);
-      } catch (error) {
-        throw error instanceof TypeError ? new TypeError(`fault ${i + 1}: ${error.message}`) : error;
-      }
-    }),
+    faults: parseFaults(faults, 'run', (fault) => parseFault(fault, steps)),
   };
 }
 

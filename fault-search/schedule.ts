@@ -1,5 +1,5 @@
 import type { InjectedFault, Match } from '../fault-injection/types.d.ts';
-import { ENDING_TEXTS, type Fault, type Trigger } from './fault.ts';
+import { ENDING_TEXTS, type Fault, type Stall, type Trigger } from './fault.ts';
 import type { FaultContext } from './fault-context.ts';
 import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
@@ -19,9 +19,12 @@ export function schedule<Kind extends Fault['kind']>(fault: Of<Kind>, context: F
 const SCHEDULERS: { readonly [Kind in Fault['kind']]: (fault: Of<Kind>, context: FaultContext) => void } = {
   kill,
   'lose-response': loseResponse,
-  reject: (fault, context) => (fault.status === 409 ? conflict : reject)(fault, context),
-  'hold-watch': holdWatch,
-  'stale-list': staleList,
+  error: reject,
+  conflict,
+  'delay-watch': stallWatch,
+  'expire-watch': stallWatch,
+  'cut-watch': stallWatch,
+  'stale-read': staleList,
   'lose-lease': loseLease,
   freeze,
   'control-plane': ({ at, outage }, context) => scheduleOutage(at, outage, context),
@@ -71,12 +74,12 @@ function conflict({ at: write }: Fault, { fixture: { faults }, at, begin }: Faul
 }
 
 /** An error must be aimed before its request arrives, so it is aimed at the preceding write or the step's start. */
-function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: FaultContext): void {
+function reject({ at: write, code }: Of<'error'>, { at, aimAtAll, begin }: FaultContext): void {
   const previous = { ...write, nth: isRead(write) ? 0 : write.nth - 1 };
   const nth = isRead(write) && write.name === undefined ? write.nth : 1;
   const type = write.counts === 'changes' ? 'after' : 'before';
   at(previous.nth === 0 ? { type: 'start', step: write.step } : { type, write: previous }, async () => {
-    const fault = { kind: 'error', code: status, realistic: true, nth, ...selectorOf(write) } as const;
+    const fault = { kind: 'error', code, realistic: true, nth, ...selectorOf(write) } as const;
     const aimed: readonly InjectedFault[] = await aimAtAll(fault, (request) => {
       begin(request);
       return healAll(aimed);
@@ -85,7 +88,7 @@ function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: Fa
   });
 }
 
-function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, context: FaultContext): void {
+function stallWatch({ kind, at: write, through, resource }: Stall, context: FaultContext): void {
   const { fixture, at, background, aimAtAll, begin } = context;
   const { activity, settings, timeline } = fixture;
   at({ type: 'before', write }, async (request) => {
@@ -112,10 +115,10 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
       );
       isWaiting = false;
       const sinceMs = timeline.now();
-      const endings = ending === 'deliver' ? [] : await aimAtAll({ kind: `${ending}-watch`, ...matchOf(resource) });
+      const endings = kind === 'delay-watch' ? [] : await aimAtAll({ kind, ...matchOf(resource) });
       await healAll([...holds, ...endings.filter(({ fired }) => fired === 0)]);
       endBar();
-      timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS[ending]}` });
+      timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS[kind]}` });
       if (endings.some(({ fired }) => fired > 0))
         await fixture.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
     };
@@ -124,7 +127,7 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
 }
 
 /** Restarts the program on a server that lags: its first list shows the past, and its watch catches up later. */
-function staleList({ at: write, resource }: Of<'stale-list'>, { fixture, at, aimAtAll, begin }: FaultContext): void {
+function staleList({ at: write, resource }: Of<'stale-read'>, { fixture, at, aimAtAll, begin }: FaultContext): void {
   const { activity, observer, replicas, settings, timeline } = fixture;
   at({ type: 'after', write }, async (request) => {
     // The response to a deletion has no revision.
@@ -143,7 +146,11 @@ function staleList({ at: write, resource }: Of<'stale-list'>, { fixture, at, aim
       // A program that has just started fills further caches before it acts, and its first attempt may fail.
       await fixture.until(() => activity.idleMs > settings.settleMs + settings.recoveryMs / 2, settings.recoveryMs);
       await healAll([...reads, ...holds]);
-      timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS.deliver}` });
+      timeline.add({
+        kind: 'process',
+        source: 'fault',
+        text: `the watch of ${resource} ${ENDING_TEXTS['delay-watch']}`,
+      });
     });
   });
 }

@@ -82,7 +82,7 @@ export class Search {
     this.#accept = options.accept;
     await this.#oracle.record();
     const { trace, jobs } = this.#oracle;
-    if (systematicRuns(trace, options.groups).length === 0)
+    if (systematicRuns(trace, options.selectors).length === 0)
       throw new CannotTest(
         'the baseline runs have no request that the chosen faults could hit: does the workload give the program any work?',
       );

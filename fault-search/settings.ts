@@ -6,7 +6,7 @@ import { FORK_SOURCE_FLAGS } from '../config/fork-flags.ts';
 import { rowOf } from '../config/setting.ts';
 import { tableOf } from '../config/settings.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
-import { collectFlag, formatValue } from '../config/value-types.ts';
+import { collectFlag } from '../config/value-types.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
 import type { InitialState } from '../embed/initial-state.ts';
 import type { ForkImage } from '../history/fork/image.ts';
@@ -16,6 +16,7 @@ import { RUNNER_LIMITS } from './limits.ts';
 import { findIsolation, type Isolation } from './pod/isolation.ts';
 import { renderManifests } from './pod/manifests.ts';
 import { type Release, releaseOf } from './pod/release.ts';
+import { positiveMs } from './session.ts';
 import { type IgnoreRule, parseIgnoreRule } from './state/ignore.ts';
 
 /** A test as the user wrote it, and as a replay file stores it. */
@@ -192,16 +193,6 @@ function parseVariable(text: string): readonly [string, string] {
   if (/^(?:KUBECONFIG|ETCD(?:CTL)?_ENDPOINTS)$/.test(name))
     throw new UsageError(`--env cannot set ${name}, which leads to each run's own cluster`);
   return [name, value];
-}
-
-/** Timers cannot wait for longer. */
-const MAX_MS = 2 ** 31 - 1;
-
-/** Returns the duration if a timer can wait for it. Errors: UsageError. */
-export function positiveMs(ms: number, name: string): number {
-  if (ms < 1 || ms > MAX_MS)
-    throw invalidValue(name, formatValue(ms, { type: 'duration' }), 'must be from 1ms to 596h');
-  return ms;
 }
 
 function ignoreRule(text: string): IgnoreRule {

@@ -1,9 +1,10 @@
 import type { Repair } from './convergence.ts';
-import type { FaultGroup } from './explore.ts';
 import type { Fault } from './fault.ts';
 import type { Finding } from './finding.ts';
+import type { Result } from './report/result.ts';
 import type { TestDefinition } from './settings.ts';
 import type { TimelineRecord } from './timeline.ts';
+import type { FaultGroup } from './vocabulary.ts';
 
 /** One run with faults. */
 export interface RunRecord {
@@ -76,15 +77,10 @@ export interface Coverage {
   readonly untried: readonly UntriedFault[];
 }
 
-/** The result of `keelson chaos run` or `replay`. */
-export interface Verdict {
+/** What `keelson chaos run` or `replay` has established. */
+export interface Verdict extends Pick<Result, 'outcome' | 'requiresComplete' | 'summary' | 'durationMs'> {
   readonly command: 'run' | 'replay';
   readonly test: TestDefinition;
-  readonly outcome: 'passed' | 'incomplete' | 'failed' | 'error' | 'interrupted';
-  /** Whether the outcome `incomplete` is an error. */
-  readonly requiresComplete: boolean;
-  /** One sentence. */
-  readonly summary: string;
   /** With the outcome `error`: the last lines that the failed command or program printed. */
   readonly output: readonly string[];
   readonly runs: readonly RunRecord[];
@@ -101,7 +97,6 @@ export interface Verdict {
   readonly coverage: readonly Coverage[];
   /** What differs between baseline runs, and is therefore not compared. */
   readonly notCompared: readonly string[];
-  readonly durationMs: number;
 }
 
 export const describeRepair = ({ afterMs, findings: [finding] }: Repair): string =>

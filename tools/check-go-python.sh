@@ -16,9 +16,9 @@ fi
 "$environment/bin/mypy" --strict --python-version 3.10 --cache-dir .cache/mypy clients/python/pytest_keelson
 
 module=test/conformance/go
-unformatted=$("$(bash "$module/go.sh" env GOROOT)/bin/gofmt" -l "$module" clients/go fault-suite/hook)
+unformatted=$("$(bash "$module/go.sh" env GOROOT)/bin/gofmt" -l "$module" clients/go fault-search/suite/hook)
 [ -z "$unformatted" ] || { echo "run gofmt -w on: $unformatted" >&2; exit 1; }
 # This module replaces keelson.test/keelson with clients/go, so both use the same compiled libraries.
 bash "$module/go.sh" vet ./... keelson.test/keelson
 # The hook belongs to no module. Named by its files, it gets the libraries of this one.
-bash "$module/go.sh" vet "$PWD"/fault-suite/hook/*.go
+bash "$module/go.sh" vet "$PWD"/fault-search/suite/hook/*.go

@@ -69,7 +69,6 @@ const MAY_IMPORT = {
   setup: [...CORE, 'kube-client', 'config', 'history', 'server'],
   embed: [...CORE, 'kube-client', 'config', 'history', 'server', 'fault-injection'],
   'fault-search': [...CORE, 'kube-client', 'config', 'history', 'server', 'fault-injection', 'embed'],
-  'fault-suite': ['base', 'io', 'apiserver', 'kube-client', 'config', 'fault-injection', 'fault-search'],
   cli: [
     ...CORE,
     'kube-client',
@@ -81,7 +80,6 @@ const MAY_IMPORT = {
     'fault-injection',
     'embed',
     'fault-search',
-    'fault-suite',
   ],
   chaos: [
     ...CORE,
@@ -136,7 +134,6 @@ const MAY_IMPORT = {
     'fault-injection',
     'embed',
     'fault-search',
-    'fault-suite',
     'cli',
     'chaos',
     'bench',

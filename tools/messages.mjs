@@ -13,7 +13,7 @@ const READS_MESSAGES = {
   'cli/command-line.ts': 'the command-line parser',
   'config/files.ts': 'drops the path from an error of node:fs',
   'fault-search/init/exploration.ts': 'a Kubernetes Status',
-  'fault-search/main.ts': 'drops the path from an error of node:fs',
+  'fault-search/session.ts': 'drops the path from an error of node:fs',
   'fault-search/pod/manifests.ts': 'kubectl',
   'kube-client/kubeconfig.ts': 'drops the path from an error of node:fs',
   'server/kubeadm/compare/servers.ts': 'a Kubernetes Status',

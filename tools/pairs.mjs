@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { sources } from './layers.mjs';
 
 const NOT_PRODUCT = ['test/', 'chaos/', 'bench/', 'examples/'];
-const NOT_YET = ['fault-suite/', 'fault-search/', 'fault-injection/', 'embed/', 'cli/up/', 'cli/envtest/'];
+const NOT_YET = ['fault-search/', 'fault-injection/', 'embed/', 'cli/up/', 'cli/envtest/'];
 
 /** Matches a declaration of an array pattern, up to the bracket that opens an array as its value. */
 const DECLARATION = /\b(?:const|let) \[[^=;]*\](?:: [^=;]*)? =\s*(?=\[)/g;

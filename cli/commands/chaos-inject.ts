@@ -5,8 +5,9 @@ import type { NamedSetting } from '../../config/describe.ts';
 import type { Table, ValuesOf } from '../../config/setting.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseFlags, type Values } from '../../config/values.ts';
-import { FAULT_KINDS, type Field, LOST_RESPONSE, parseFault } from '../../fault-injection/catalogue.ts';
+import { FAULT_KINDS, type Field, parseFault } from '../../fault-injection/catalogue.ts';
 import type { Commands, Progress } from '../../fault-injection/control-socket.ts';
+import { formerNamesOf } from '../../fault-injection/former-names.ts';
 import type { ActiveFault, Fault, RecordedRequest } from '../../fault-injection/types.d.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { FAULT_FLAGS, faultField } from '../flags/fault-flags.ts';
@@ -85,8 +86,7 @@ function subcommand(
 function faultCommand(kind: Fault['kind'], summary: string, fields: readonly Field[]): Command {
   const hasHook = kind === 'after-write';
   const own = [...fields.map((field) => FAULT_FLAGS[field]), ...(hasHook ? [RUN] : [])];
-  const command = leafCommand(`chaos inject ${kind}`).description(summary);
-  if (kind === 'lose-response') command.alias(LOST_RESPONSE);
+  const command = leafCommand(`chaos inject ${kind}`).description(summary).aliases(formerNamesOf('inject', kind));
   return subcommand(command, own, async (flags, ask) => {
     const fault = checked({ kind, ...Object.fromEntries(fields.map((field) => [field, faultField(flags, field)])) });
     if (hasHook && !flags.has('run')) throw new UsageError('--run is required');

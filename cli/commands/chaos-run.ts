@@ -3,21 +3,12 @@ import type { Command } from 'commander';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS, TEST_FILE } from '../../fault-search/flags.ts';
 import { CHAOS_INIT_FLAGS } from '../../fault-search/init/flags.ts';
-import type { SearchReport } from '../../fault-search/report/files.ts';
+import type { Report } from '../../fault-search/report/publish.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 import { addOutput } from './output.ts';
 
 type Exit = (code: number) => void;
-
-/** 130 is what a shell reports for a command that SIGINT ended. */
-const EXIT_CODES: Readonly<Record<SearchReport['outcome'], number>> = {
-  passed: EXIT.ok,
-  incomplete: EXIT.ok,
-  failed: EXIT.failure,
-  error: EXIT.usage,
-  interrupted: 130,
-};
 
 /** `keelson chaos init`: writes the test file of an operator's project. */
 export function chaosInitCommand(exit: Exit): Command {
@@ -103,13 +94,13 @@ export function chaosReplayCommand(exit: Exit): Command {
 }
 
 /** Adds `--output`, and returns the function that prints a report and exits with its code. */
-export function addReport(command: Command, exit: Exit): (report: SearchReport) => Promise<void> {
+export function addReport(command: Command, exit: Exit): (report: Report) => Promise<void> {
   const print = addOutput(command.optionsGroup('Results:'));
-  return async ({ outcome, requiresComplete, text, data }) => {
+  return async ({ outcome, exitCode, text, data }) => {
     if (outcome === 'error') process.stderr.write(`${text}\n`);
     if (outcome !== 'error' || command.opts()['output'] === 'json') print(data, text);
     // The process exits next, which would cut off a long report on its way into a pipe.
     await new Promise((resolve) => process.stdout.write('', resolve));
-    exit(EXIT_CODES[outcome === 'incomplete' && requiresComplete ? 'error' : outcome]);
+    exit(exitCode);
   };
 }

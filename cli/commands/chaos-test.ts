@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import { CHAOS_SUITE_FLAGS } from '../../fault-suite/flags.ts';
+import { CHAOS_SUITE_FLAGS } from '../../fault-search/suite/flags.ts';
 import { prepareEnvtestFolder } from '../envtest/folder.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { SERVER_FLAGS } from '../flags/envtest-flags.ts';
@@ -34,24 +34,24 @@ export function chaosTestCommand(exit: (code: number) => void): Command {
 Examples:
   keelson chaos test -- go test ./...
   keelson chaos test --since origin/main -- go test ./...
-  keelson chaos test --faults failed-write,conflict -- make test`,
+  keelson chaos test --faults error,conflict -- make test`,
   );
   return command.action(async (words: readonly string[], options: Options) => {
     if (options.writeOverlay !== undefined) {
       if (words.length + servers.size + given.size > 0)
         throw new UsageError('--write-overlay takes no command and no other flags');
-      const { findGo, writeOverlay } = await import('../../fault-suite/overlay.ts');
+      const { findGo, writeOverlay } = await import('../../fault-search/suite/overlay.ts');
       return printLine(await writeOverlay(resolve(options.writeOverlay), process.cwd(), await findGo()));
     }
     if (words.length === 0)
       throw new UsageError('name the command that runs the tests after --, as in: keelson chaos test -- go test ./...');
     const flags = parseFlags(CHAOS_SUITE_FLAGS, given);
-    const { chaosTest } = await import('../../fault-suite/main.ts');
+    const { chaosTest } = await import('../../fault-search/suite/main.ts');
     const report = await chaosTest(words, flags, {
       serverFlags: [...servers].map(([name, value]) => `--${name}=${value}`),
       prepareServers: () => prepareEnvtestFolder(new Map([...servers, ['exit-with-test', 'true']])),
       printFinding: (text) => process[options.output === 'json' ? 'stderr' : 'stdout'].write(`${text}\n`),
     });
-    await finish({ ...report, requiresComplete: flags.get('require-complete') });
+    await finish(report);
   });
 }

@@ -4,10 +4,11 @@ import { relative, resolve } from 'node:path';
 import type { Given } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import { onInterrupt } from '../../io/node/signals.ts';
 import { CannotTest } from '../finding.ts';
 import { COMMAND_SEPARATOR, TEST_FILE } from '../flags.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
-import { positiveMs } from '../settings.ts';
+import { positiveMs } from '../session.ts';
 import { isUsable } from './baseline.ts';
 import { CHAOS_INIT_FLAGS } from './flags.ts';
 import { generateWorkload } from './generate.ts';
@@ -56,16 +57,13 @@ export async function chaosInit(
   ].join('\n');
 }
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-
 /** Tries the program until the time is up or a signal arrives. If it does not start, the schema alone decides. */
 async function draftOf(
   environments: readonly [Environment, ...Environment[]],
   test: Test,
 ): Promise<Draft & { readonly next: string }> {
   const cancel = new AbortController();
-  const interrupt = (): void => cancel.abort(new CannotTest('init was interrupted'));
-  for (const signal of SIGNALS) process.on(signal, interrupt);
+  const stopListening = onInterrupt(() => cancel.abort(new CannotTest('init was interrupted')));
   try {
     const generated = await generateWorkload(environments, sessionOf(environments[0], test, cancel.signal));
     return {
@@ -89,6 +87,6 @@ async function draftOf(
     const scenarios = scenariosOf(environment, { uses: likelyUses(environment.sample), drifts: [], canDelete: true });
     return { ...test, environment, scenarios, gapMs: 0, remarks, next };
   } finally {
-    for (const signal of SIGNALS) process.off(signal, interrupt);
+    stopListening();
   }
 }

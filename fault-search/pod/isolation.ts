@@ -20,7 +20,7 @@ export function findIsolation(wanted: 'full' | 'files', warn: (text: string) => 
     warn(
       `user namespaces are unavailable (${noFiles}). The program gets its arguments, variables, RBAC and webhooks. ` +
         'It finds no files at fixed paths, which in-cluster configuration and most leader elections need, ' +
-        `and it ${SHARED_PORTS}. See docs/testing/chaos-operators.md#without-user-namespaces`,
+        `and it ${SHARED_PORTS}. See docs/testing/chaos.md#without-user-namespaces`,
     );
     return 'none';
   }

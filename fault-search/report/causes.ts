@@ -28,11 +28,15 @@ export function describeEvent(fault: Fault): string {
     case 'kill':
     case 'lose-response':
       return `the program is interrupted after its ${verb} of ${resource}`;
-    case 'reject':
+    case 'error':
+    case 'conflict':
       return `the program's ${verb} of ${resource} fails`;
-    case 'hold-watch':
-      return `the watch of ${fault.resource} ${fault.ending === 'expire' ? 'expires' : 'lags'}`;
-    case 'stale-list':
+    case 'expire-watch':
+      return `the watch of ${fault.resource} expires`;
+    case 'delay-watch':
+    case 'cut-watch':
+      return `the watch of ${fault.resource} lags`;
+    case 'stale-read':
       return `a list of ${fault.resource} is stale`;
     case 'lose-lease':
     case 'freeze':

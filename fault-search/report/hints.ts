@@ -9,8 +9,8 @@ const after =
   (...kinds: readonly Fault['kind'][]) =>
   ({ kind }: Fault): boolean =>
     kinds.includes(kind);
-const interrupts = after('kill', 'lose-response', 'reject');
-const expires = (fault: Fault): boolean => fault.kind === 'hold-watch' && fault.ending === 'expire';
+const interrupts = after('kill', 'lose-response', 'error', 'conflict');
+const expires = after('expire-watch');
 const UNFINISHED = ['missing', 'leaked', 'different'] as const;
 
 /** The first hint that fits both the finding and the fault is given. */
@@ -27,7 +27,7 @@ const HINTS: readonly Hint[] = [
   ],
   [
     ['deleted', 'missing'],
-    after('stale-list'),
+    after('stale-read'),
     'After a restart, a cache can show the past. Before deleting, read from the API server or set a UID precondition.',
   ],
   [
@@ -59,14 +59,14 @@ const HINTS: readonly Hint[] = [
   ],
   [
     [...UNFINISHED, 'exited'],
-    after('reject'),
+    after('error', 'conflict'),
     'Any write can fail. Return the error, so that the object is reconciled again.',
   ],
   [['exited'], expires, 'Any watch can expire. List again after 410, and handle DeletedFinalStateUnknown.'],
   [UNFINISHED, expires, 'A watch can skip states and deletions. Act on the current state instead of on events.'],
   [
     ['duplicated'],
-    after('hold-watch'),
+    after('delay-watch', 'expire-watch', 'cut-watch'),
     "A cache can lag behind the program's own writes. Give children deterministic names.",
   ],
   [

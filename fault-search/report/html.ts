@@ -3,7 +3,7 @@ import { shell } from '../../base/shell-word.ts';
 import { lineDiff } from '../../kube-client/objects/line-diff.ts';
 import { escaped } from '../drawing/drawing.ts';
 import { describeStep } from '../exercise.ts';
-import { describeFault } from '../fault.ts';
+import { describeFault, labelOf } from '../fault.ts';
 import type { Finding } from '../finding.ts';
 import { COMMAND_SEPARATOR } from '../flags.ts';
 import type { TestDefinition } from '../settings.ts';
@@ -18,8 +18,9 @@ import {
 } from '../verdict.ts';
 import { type Cause, groupByCause } from './causes.ts';
 import { hintFor } from './hints.ts';
+import { excerpt, NOT_REPRODUCED, occasionOf, summaryOf } from './remarks.ts';
 import { STYLE } from './style.ts';
-import { excerpt, explainUntried, HEADINGS, NOT_REPRODUCED, occasionOf, summaryOf } from './text.ts';
+import { explainUntried } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
@@ -32,8 +33,8 @@ export function reportHtml(verdict: Verdict, replays: readonly string[]): string
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${HEADINGS[outcome]}: ${shell`keelson chaos ${command}`}</title><style>${STYLE}</style></head><body>
-<header class="${outcome}"><p class="muted">${shell`keelson chaos ${command}`}</p><h1>${HEADINGS[outcome]}</h1>
+<title>${outcome.toUpperCase()}: ${shell`keelson chaos ${command}`}</title><style>${STYLE}</style></head><body>
+<header class="${outcome}"><p class="muted">${shell`keelson chaos ${command}`}</p><h1>${outcome.toUpperCase()}</h1>
 <p>${escaped(summary.charAt(0).toUpperCase() + summary.slice(1))}.</p>${outputHtml(output)}
 <details${failures.length === 0 ? ' open' : ''}><summary>The test</summary><pre>${escaped(testText(test))}</pre></details></header>
 ${chapters.length > 1 ? indexHtml(chapters) : ''}
@@ -109,10 +110,7 @@ function failureHtml(
   const { faults, findings, run, step, isReproduced, timeline } = failure;
   const hint = hintFor(failure);
   const facts = [
-    [
-      faults.length > 1 ? 'Faults' : 'Fault',
-      faults.map((fault) => escaped(describeFault(fault))).join('<br>') || 'none',
-    ],
+    [faults.length > 1 ? 'Faults' : 'Fault', faults.map((fault) => escaped(labelOf(fault))).join('<br>') || 'none'],
     [
       'Seen',
       run === 0

@@ -175,7 +175,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
       running.child.kill('SIGCONT');
     }
     assert.equal(await running.exited, 2, running.errors());
-    assert.match(running.errors(), /^keelson: inconclusive: the machine is too busy/m);
+    assert.match(running.errors(), /^ERROR: inconclusive: the machine is too busy/m);
   });
 
   for (const [args, message] of [
@@ -190,18 +190,18 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
 
   // These share this process, because a new one costs more than their runs.
   for (const [program, given, message] of [
-    [[process.execPath, WORKER], { workload: 'etcdctl put /other x' }, /^keelson: inconclusive: /m],
+    [[process.execPath, WORKER], { workload: 'etcdctl put /other x' }, /^ERROR: inconclusive: /m],
     [
       ['sh', '-c', 'echo oops; exit 3'],
       { workload: 'true' },
-      /^keelson: without any fault, the program exited with code 3.*\n {2}\| oops$/m,
+      /^ERROR: without any fault, the program exited with code 3.*\n {2}\| oops$/m,
     ],
     [
       [],
       { workload: 'echo oops; false' },
-      /^keelson: without any fault, --workload "echo oops; false" exited with code 1\n {2}\| oops$/m,
+      /^ERROR: without any fault, --workload "echo oops; false" exited with code 1\n {2}\| oops$/m,
     ],
-    [['sleep', '600'], { workload: 'true', 'step-timeout': '3s' }, /^keelson: the program sent no request within 3 s/m],
+    [['sleep', '600'], { workload: 'true', 'step-timeout': '3s' }, /^ERROR: the program sent no request within 3 s/m],
   ] as const)
     it(`gives no verdict with ${message}`, async () => {
       const directory = await mkdtemp(join(folder, 'test-'));

@@ -4,9 +4,9 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { readChange } from '../../fault-suite/change.ts';
-import type { Fault } from '../../fault-suite/fault.ts';
-import { replayText } from '../../fault-suite/replay-file.ts';
+import { readChange } from '../../fault-search/suite/change.ts';
+import type { Fault } from '../../fault-search/suite/fault.ts';
+import { replayText } from '../../fault-search/suite/replay-file.ts';
 import { BUILD_TIMEOUT_MS } from '../kit/build-cache.ts';
 import { output, readProc, run, start } from '../kit/process.ts';
 import { eventually } from '../kit/wait.ts';
@@ -43,19 +43,17 @@ describe('keelson chaos test', async () => {
 
   it("passes a correct controller, and spares the tests' own requests", async () => {
     const command = ['flock', GO, 'go', 'test', '-vet=off', '-o', binary, '.'];
-    const text = await output(
-      run(process.execPath, [...chaosTest, '--faults=failed-write', '--', ...command], options),
-    );
-    assert.match(text, /^PASSED: \d+ of \d+ faults tried, in 5 of 7 tests/);
+    const text = await output(run(process.execPath, [...chaosTest, '--faults=error', '--', ...command], options));
+    assert.match(text, /^PASSED: \d+ of \d+ faults tried, in 5 of 7 tests/m);
   });
 
   it('replays each kind of fault in a compiled binary, and shows a dropped error', async () => {
     const faults: Fault[] = [
-      { ...UPDATE, kind: 'lost-response', test: 'TestPlain/a' },
+      { ...UPDATE, kind: 'lose-response', test: 'TestPlain/a' },
       { ...UPDATE, kind: 'conflict', test: 'TestPlain/b' },
-      { ...UPDATE, kind: 'late-watch', test: 'TestPlain/c' },
-      { ...UPDATE, kind: 'broken-watch', test: 'TestPlain/d' },
-      { ...CREATE, kind: 'failed-write', test: SPEC },
+      { ...UPDATE, kind: 'delay-watch', test: 'TestPlain/c' },
+      { ...UPDATE, kind: 'expire-watch', test: 'TestPlain/d' },
+      { ...CREATE, kind: 'error', test: SPEC },
     ];
     const test = { name: SPEC, spec: SPEC, group: SPEC, goTest: 'TestSpecs' };
     const scope = [{ name: 'TestPlain', group: 'TestPlain', goTest: 'TestPlain' }, test];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { startCluster } from '../../embed/index.ts';
 import { readReplay as readRunReplay } from '../../fault-search/replay-file.ts';
-import { readReplay as readTestReplay } from '../../fault-suite/replay-file.ts';
+import { readReplay as readTestReplay } from '../../fault-search/suite/replay-file.ts';
 import { openLearnFile } from '../../server/balance/learn-file.ts';
 import { Ledger } from '../../setup/ledger.ts';
 import type { Facts, Plan } from '../../setup/model.ts';

@@ -72,7 +72,7 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
     control: async () => true,
     learnFrom: async () => {},
   };
-  const options = { groups: ['kill'], seed: 1, shard: { index: 1, count: 1 }, accept: [] } as const;
+  const options = { selectors: ['kill'], seed: 1, shard: { index: 1, count: 1 }, accept: [] } as const;
 
   for (const [name, end, result, waits] of [
     ['fails only when its own wait ends', { findings: [missing] }, 'failed', [0]],

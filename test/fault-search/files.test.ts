@@ -7,6 +7,7 @@ import { describeLastError } from '../../fault-search/exercise.ts';
 import { readReplay, replayText } from '../../fault-search/replay-file.ts';
 import { reportHtml } from '../../fault-search/report/html.ts';
 import { reportJunit } from '../../fault-search/report/junit.ts';
+import { resultOf, writeReports } from '../../fault-search/report/of-run.ts';
 import { reportText } from '../../fault-search/report/text.ts';
 import { settingsOf } from '../../fault-search/settings.ts';
 import { Timeline } from '../../fault-search/timeline.ts';
@@ -130,6 +131,7 @@ it("explains a failed command by the program's last error in that step", () => {
 });
 
 describe('the reports', () => {
+  const files = { junit: '' };
   const runs = [
     { number: 1, isSystematic: true, faults: failure.faults, result: 'failed', text: MARKUP, durationMs: 1 },
   ] as const;
@@ -168,7 +170,7 @@ describe('the reports', () => {
     const at = { step: 1, by: 'program', verb: 'create', resource: 'secrets', nth: 1 } as const;
     const faults = [
       { kind: 'kill', at },
-      { kind: 'stale-list', at, resource: 'pods' },
+      { kind: 'stale-read', at, resource: 'pods' },
       { kind: 'lose-response', at: { ...at, step: 2 } },
     ] as const;
     const failures = faults.map((fault, i): Failure => {
@@ -176,8 +178,8 @@ describe('the reports', () => {
       return { ...failure, run: i + 1, faults: [fault], findings };
     });
     const [long, replays] = [{ ...verdict, failures }, ['a', 'b', 'c']];
-    const lines = reportText(long, { replays, html: '' }).split('\n');
-    assert.deepEqual(lines.slice(1, 7), [
+    const lines = reportText(resultOf(long, replays, files)).split('\n');
+    assert.deepEqual(lines.slice(0, 6), [
       '3 failures with 2 causes:',
       '  1. the program is interrupted after its create of secrets',
       '     - run 1: finding 0',
@@ -198,14 +200,31 @@ describe('the reports', () => {
   it('print warnings whatever the outcome is', () => {
     for (const outcome of ['passed', 'incomplete', 'failed', 'error', 'interrupted'] as const)
       assert.match(
-        reportText({ ...verdict, outcome }, { replays: [], html: '' }),
+        reportText(resultOf({ ...verdict, outcome }, [], files)),
         /^Warning: exited: .*\n {2}last fault: SIGKILL/m,
       );
   });
 
+  it('have the exit code of their outcome, and the fault, hint and replay command of a failure', async () => {
+    const missing = { ...failure, findings: [{ kind: 'missing', subject: 'a', text: 'a is missing' }] } as const;
+    const { text, data } = await writeReports({ ...verdict, failures: [missing] }, directory);
+    assert.match(text, /^Fault: {3}kill: SIGKILL .*\nFinding: missing: .*\nHint: .*\nReplay: .*\nAccept: /);
+    assert.match(text, /^Unconfirmed: run 1\. No second run.*unconfirmed\.json$/ms);
+    assert.match(JSON.stringify(data), /"hint":"A program can stop.*?"replay":"keelson chaos replay /);
+    for (const [outcome, requiresComplete, code] of [
+      ['passed', true, 0],
+      ['incomplete', false, 0],
+      ['incomplete', true, 2],
+      ['failed', false, 1],
+      ['error', false, 2],
+      ['interrupted', false, 130],
+    ] as const)
+      assert.equal((await writeReports({ ...verdict, outcome, requiresComplete }, directory)).exitCode, code);
+  });
+
   it('count the failed runs that have no failure of their own', () => {
     const textOf = (numbers: readonly number[]): string =>
-      reportText({ ...verdict, runs: numbers.map((number) => ({ ...runs[0], number })) }, { replays: [], html: '' });
+      reportText(resultOf({ ...verdict, runs: numbers.map((number) => ({ ...runs[0], number })) }, [], files));
     assert.doesNotMatch(textOf([failure.run]), /Also failed/);
     assert.match(textOf([failure.run, 98, 99]), /^Also failed: 2 runs with the findings above/m);
   });
@@ -216,9 +235,9 @@ describe('the reports', () => {
   });
 
   it('are valid XML with a failed test case', () => {
-    const xml = reportJunit(verdict, [MARKUP]);
+    const xml = reportJunit(resultOf(verdict, [MARKUP], files));
     assert.ok(!xml.includes('<script') && !xml.includes('\u0007'));
-    assert.match(xml, /tests="2" failures="1" errors="0" skipped="0"/);
+    assert.match(xml, /tests="3" failures="1" errors="0" skipped="0"/);
     assert.match(
       xml,
       /name="run 1: SIGKILL right after the program's create of secrets in step 2 \(&lt;script&gt;\)" time="0.001"><failure /,

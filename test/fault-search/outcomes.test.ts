@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Prng } from '../../base/prng.ts';
-import { conclude, TIMED_OUT } from '../../fault-search/conclusion.ts';
+import { conclude } from '../../fault-search/conclusion.ts';
 import { type Fault, identityOf, type Trigger } from '../../fault-search/fault.ts';
 import type { Finding } from '../../fault-search/finding.ts';
 import type { RunOptions } from '../../fault-search/oracle.ts';
 import { Search } from '../../fault-search/search.ts';
+import { TIMED_OUT } from '../../fault-search/session.ts';
 import type { TrialResult } from '../../fault-search/trial/types.ts';
 
 type RunFunction = (faults: readonly Fault[], options?: RunOptions) => Promise<TrialResult>;
@@ -34,7 +35,7 @@ async function searchWith(run: RunFunction, runs: number) {
   };
   const search = new Search(oracle, () => undefined);
   const error: unknown = await search
-    .explore({ groups: ['kill'], seed: 1, shard: { index: 1, count: 1 }, accept: [], runs, keepsGoing: true })
+    .explore({ selectors: ['kill'], seed: 1, shard: { index: 1, count: 1 }, accept: [], runs, keepsGoing: true })
     .catch((thrown: unknown) => thrown);
   const { results } = search;
   return {

@@ -2,20 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { RecordedRequest } from '../../fault-injection/types.d.ts';
 import { confirm } from '../../fault-search/confirm.ts';
-import {
-  FAULT_GROUPS,
-  filledRuns,
-  randomRuns,
-  stepOf,
-  systematicRuns,
-  type Trace,
-} from '../../fault-search/explore.ts';
+import { filledRuns, randomRuns, stepOf, systematicRuns, type Trace } from '../../fault-search/explore.ts';
 import { describeFault, type Fault, parseFault, type Trigger } from '../../fault-search/fault.ts';
 import { Leadership } from '../../fault-search/leadership.ts';
 import { type PlanOptions, SearchPlan } from '../../fault-search/plan.ts';
 import { reduce } from '../../fault-search/reduce.ts';
+import { parseFaults } from '../../fault-search/replay-format.ts';
 import type { TrialResult } from '../../fault-search/trial/types.ts';
 import type { RunRecord } from '../../fault-search/verdict.ts';
+import { FAULT_GROUPS } from '../../fault-search/vocabulary.ts';
 import { key } from './entries.ts';
 
 const write = (step: number, by: Trigger['by'], verb: string, resource: string): Trigger => ({
@@ -93,14 +88,16 @@ describe('the choice of runs', () => {
   });
 
   it('stalls the watch of a resource that changes only as a side effect', () => {
-    assert.ok(runs.flat().some((one) => one.kind === 'hold-watch' && one.resource === 'secrets' && one.at.step === 2));
+    assert.ok(
+      runs.flat().some((one) => one.kind === 'expire-watch' && one.resource === 'secrets' && one.at.step === 2),
+    );
   });
 
   it('hides a deletion before a change, and a change before a creation', () => {
     const writes = ['create', 'patch', 'delete', 'create'].map((verb, i) => write(i + 1, 'workload', verb, 'things'));
     const faults = systematicRuns({ ...TRACE, writes }, ['watch', 'stale']).flat();
-    const skips = faults.filter((one) => one.kind === 'hold-watch' && one.through !== undefined);
-    for (const some of [skips, faults.filter(({ kind }) => kind === 'stale-list')])
+    const skips = faults.filter((one) => one.kind === 'expire-watch' && one.through !== undefined);
+    for (const some of [skips, faults.filter(({ kind }) => kind === 'stale-read')])
       assert.deepEqual(
         some.map(({ at }) => at.verb),
         ['delete', 'patch', 'create'],
@@ -110,11 +107,7 @@ describe('the choice of runs', () => {
   it('ends the same watch at most twice in a run', () => {
     const writes = [1, 2, 3, 4, 5].map((step) => write(step, 'workload', 'create', 'things'));
     const expiries = systematicRuns({ ...TRACE, writes }, ['watch'])
-      .map((run) =>
-        run.filter(
-          (one) => one.kind === 'hold-watch' && one.resource === 'things' && one.ending === 'expire' && !one.through,
-        ),
-      )
+      .map((run) => run.filter((one) => one.kind === 'expire-watch' && one.resource === 'things' && !one.through))
       .filter((run) => run.length > 0);
     assert.deepEqual(
       expiries.map((run) => run.length),
@@ -131,7 +124,9 @@ describe('the choice of runs', () => {
     ];
     const planned = systematicRuns({ ...TRACE, writes }, ['write']).flat();
     const statusesOf = (at: Trigger) =>
-      planned.flatMap((one) => (one.kind === 'reject' && one.at === at ? one.status : []));
+      planned
+        .filter((one) => one.at === at)
+        .flatMap((one) => (one.kind === 'error' ? one.code : one.kind === 'conflict' ? 409 : []));
     assert.deepEqual(
       writes.map((at) => statusesOf(at).sort().join(' ')),
       ['429 500', '429 500', '409 429 500', '429 500'],
@@ -152,8 +147,15 @@ describe('the choice of runs', () => {
           .flat()
           .map(({ kind }) => kind),
       ),
-      new Set(['lose-response', 'reject']),
+      new Set(['lose-response', 'error']),
     );
+  });
+
+  it('uses only the chosen kinds, in all their groups', () => {
+    const errors = systematicRuns(TRACE, ['write', 'read'])
+      .flat()
+      .filter(({ kind }) => kind === 'error');
+    assert.deepEqual(systematicRuns(TRACE, ['error']).flat(), errors);
   });
 
   it('draws the same random runs from the same seed', () => {
@@ -167,10 +169,43 @@ describe('the choice of runs', () => {
 
   it('yields faults that a replay file can hold', () => {
     for (const fault of runs.flat()) assert.deepEqual(parseFault(JSON.parse(JSON.stringify(fault)), 2), fault);
-    const { at } = runs[0]?.[0] ?? assert.fail();
-    const parsed = (fault: object) => parseFault(JSON.parse(JSON.stringify({ ...fault, at })), 2);
-    assert.deepEqual(parsed({ kind: 'lost-response' }), { kind: 'lose-response', at });
-    assert.deepEqual(parsed({ kind: 'reject', status: 403 }), { kind: 'reject', status: 403, at });
+  });
+
+  it('reads the faults of replay files with their former names', () => {
+    const at = { step: 1, by: 'program', verb: 'update', resource: 'pods', nth: 1 };
+    const resource = 'pods';
+    for (const [stored, expected] of [
+      [{ kind: 'lost-response' }, { kind: 'lose-response' }],
+      [
+        { kind: 'reject', status: 403 },
+        { kind: 'error', code: 403 },
+      ],
+      [{ kind: 'reject', status: 409 }, { kind: 'conflict' }],
+      [
+        { kind: 'hold-watch', resource, ending: 'deliver' },
+        { kind: 'delay-watch', resource },
+      ],
+      [
+        { kind: 'hold-watch', resource, ending: 'cut' },
+        { kind: 'cut-watch', resource },
+      ],
+      [
+        { kind: 'hold-watch', resource, ending: 'expire', through: at },
+        { kind: 'expire-watch', resource, through: at },
+      ],
+      [
+        { kind: 'stale-list', resource },
+        { kind: 'stale-read', resource },
+      ],
+      ...['kill-leader', 'freeze-leader', 'partition-leader', 'restart-all', 'compact'].map((outage) => [
+        { kind: 'control-plane', outage },
+        { kind: 'control-plane', outage: outage.split('-')[0] },
+      ]),
+    ])
+      assert.deepEqual(
+        parseFaults([{ ...stored, at }], 'run', (fault) => parseFault(fault, 1)),
+        [{ ...expected, at }],
+      );
   });
 });
 
@@ -179,7 +214,7 @@ describe('a plan', () => {
   function untriedOf(options: Partial<PlanOptions>, fire = (faults: readonly Fault[]) => faults) {
     const plan = new SearchPlan(TRACE, {
       runs: undefined,
-      groups: FAULT_GROUPS,
+      selectors: FAULT_GROUPS,
       seed: 1,
       mixesKinds: true,
       shard: { index: 1, count: 1 },
