@@ -16,7 +16,7 @@ import { RUNNER_LIMITS } from './limits.ts';
 import { findIsolation, type Isolation } from './pod/isolation.ts';
 import { renderManifests } from './pod/manifests.ts';
 import { type Release, releaseOf } from './pod/release.ts';
-import { positiveMs } from './session.ts';
+import { positiveMs, progress } from './session.ts';
 import { type IgnoreRule, parseIgnoreRule } from './state/ignore.ts';
 
 /** A test as the user wrote it, and as a replay file stores it. */
@@ -182,7 +182,7 @@ function splitFlag(text: string): readonly [name: string, value: string] {
 function createNotes(): Settings['note'] {
   const printed = new Set<string>();
   return (text) => {
-    if (!printed.has(text)) process.stderr.write(`note: ${text}\n`);
+    if (!printed.has(text)) progress(`note: ${text}`);
     printed.add(text);
   };
 }

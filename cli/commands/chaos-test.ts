@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import { CHAOS_SUITE_FLAGS } from '../../fault-search/suite/flags.ts';
+import { CHAOS_SUITE_FLAGS } from '../../fault-search/flags.ts';
 import { prepareEnvtestFolder } from '../envtest/folder.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { SERVER_FLAGS } from '../flags/envtest-flags.ts';

@@ -4,6 +4,7 @@ import { CannotTest } from '../finding.ts';
 import { COMMAND_SEPARATOR } from '../flags.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import { runInParallel } from '../pool.ts';
+import { progress } from '../session.ts';
 import { type Settings, settingsOf } from '../settings.ts';
 import { type Environment, nodesFor, setupOf } from './workload.ts';
 
@@ -61,7 +62,7 @@ export function sessionOf(
       setMaxListeners(0, signal); // each run listens
       return signal;
     },
-    report: (line) => void process.stderr.write(`${line}\n`),
+    report: progress,
   };
 }
 

@@ -1,22 +1,6 @@
 import type { Fault } from '../fault.ts';
 import type { Failure } from '../verdict.ts';
 
-/** The failures that one kind of event has caused. They usually have one fix. */
-export interface Cause {
-  readonly text: string;
-  /** `index` is the failure's place in the verdict, and that of its replay file. */
-  readonly members: readonly { readonly failure: Failure; readonly index: number }[];
-}
-
-/** Groups failures by cause, in the order of their discovery. */
-export function groupByCause(failures: readonly Failure[]): readonly Cause[] {
-  const members = failures.map((failure, index) => ({ failure, index }));
-  return [...new Set(failures.map(describeCause))].map((text) => ({
-    text,
-    members: members.filter(({ failure }) => describeCause(failure) === text),
-  }));
-}
-
 /** Returns what the program has to cope with, without the step, the object and the way in which it came about. */
 export const describeCause = ({ faults }: Failure): string =>
   [...new Set(faults.map(describeEvent))].sort().join(', and ') || 'no fault';

@@ -3,33 +3,31 @@ import { shell } from '../../base/shell-word.ts';
 import { lineDiff } from '../../kube-client/objects/line-diff.ts';
 import { escaped } from '../drawing/drawing.ts';
 import { describeStep } from '../exercise.ts';
-import { describeFault, labelOf } from '../fault.ts';
+import { describeFault } from '../fault.ts';
 import type { Finding } from '../finding.ts';
 import { COMMAND_SEPARATOR } from '../flags.ts';
 import type { TestDefinition } from '../settings.ts';
-import {
-  type Coverage,
-  type Failure,
-  type RepairedRun,
-  type RunRecord,
-  seconds,
-  type Verdict,
-  type Warning,
-} from '../verdict.ts';
-import { type Cause, groupByCause } from './causes.ts';
-import { hintFor } from './hints.ts';
-import { excerpt, NOT_REPRODUCED, occasionOf, summaryOf } from './remarks.ts';
+import { type Failure, type RepairedRun, type RunRecord, seconds, type Verdict, type Warning } from '../verdict.ts';
+import { excerpt, NOT_REPRODUCED, occasionOf } from './remarks.ts';
+import type { GroupCoverage, Incident, Result } from './result.ts';
 import { STYLE } from './style.ts';
-import { explainUntried } from './text.ts';
+import { explainUntried, groupByCause } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
 const [OPEN_FINDINGS, OUTPUT_LINES] = [3, 40];
 
 /** Returns the report as one page without scripts or external resources. */
-export function reportHtml(verdict: Verdict, replays: readonly string[]): string {
+export function reportHtml(verdict: Verdict, result: Result): string {
   const { outcome, summary, output, failures, test, command } = verdict;
-  const chapters = [...causeChapters(verdict, replays), ...otherChapters(verdict, replays)];
+  const incidents = [...result.failures, ...result.unconfirmed];
+  const entries = [...failures, ...verdict.unconfirmed].flatMap((failure, index): Entry[] =>
+    incidents[index] ? [{ ...incidents[index], failure, index }] : [],
+  );
+  const chapters = [
+    ...causeChapters(entries.slice(0, failures.length)),
+    ...otherChapters(verdict, entries.slice(failures.length), result.coverage),
+  ];
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
@@ -43,31 +41,29 @@ ${chapters.map(({ title, html }, i) => `<section id="c${i}"><h2>${escaped(title)
 `;
 }
 
+/** An incident with its run's record, and its place among all. */
+type Entry = Incident & { readonly failure: Failure; readonly index: number };
+
 /** A section of the page, and the failures in it, which the index lists. */
 interface Chapter {
   readonly title: string;
   readonly html: string;
-  readonly members?: Cause['members'];
+  readonly members?: readonly Entry[];
 }
 
-function causeChapters({ failures }: Verdict, replays: readonly string[]): readonly Chapter[] {
-  return groupByCause(failures).map(({ text, members }, i) => ({
+function causeChapters(failures: readonly Entry[]): readonly Chapter[] {
+  return groupByCause(failures).map(([text, members], i) => ({
     title: `Cause ${i + 1}: ${text}`,
     // One timeline explains a cause.
-    html: members
-      .map(({ failure, index }, place) => failureHtml(failure, { index, replay: replays[index], isOpen: place === 0 }))
-      .join('\n'),
+    html: members.map((entry, place) => failureHtml(entry, { isOpen: place === 0 })).join('\n'),
     members,
   }));
 }
 
 /** Returns the sections that have any content. */
-function otherChapters(verdict: Verdict, replays: readonly string[]): readonly Chapter[] {
-  const { failures, warnings, unconfirmed, repaired, accepted, baseline, coverage, runs, notCompared } = verdict;
-  const members = unconfirmed.map((failure, i) => ({ failure, index: failures.length + i }));
-  const unconfirmedParts = members.map(({ failure, index }) =>
-    failureHtml(failure, { index, replay: replays[index], isOpen: false }),
-  );
+function otherChapters(verdict: Verdict, members: readonly Entry[], coverage: Result['coverage']): readonly Chapter[] {
+  const { warnings, unconfirmed, repaired, accepted, baseline, runs, notCompared } = verdict;
+  const unconfirmedParts = members.map((entry) => failureHtml(entry, { isOpen: false }));
   const table = (head: string, rows: readonly string[]): string => `<table><tr>${head}${rows.join('\n')}</table>`;
   const chapters: readonly (readonly [content: readonly unknown[], chapter: Chapter])[] = [
     [warnings, { title: 'Warnings', html: warnings.map(warningHtml).join('\n') }],
@@ -90,7 +86,7 @@ function otherChapters(verdict: Verdict, replays: readonly string[]): readonly C
 
 function indexHtml(chapters: readonly Chapter[]): string {
   const items = chapters.map(({ title, members = [] }, i) => {
-    const links = members.map(({ failure, index }) => `<li><a href="#f${index}">${escaped(summaryOf(failure))}</a>`);
+    const links = members.map(({ summary, index }) => `<li><a href="#f${index}">${escaped(summary)}</a>`);
     return `<li><a href="#c${i}">${escaped(title)}</a>${links.length === 0 ? '' : `<ul>${links.join('')}</ul>`}`;
   });
   return `<nav aria-label="Index"><h2>Index</h2><ul>${items.join('\n')}</ul></nav>`;
@@ -103,14 +99,10 @@ function testText({ flags, program }: TestDefinition): string {
   return ['keelson chaos run', ...given, program.length === 0 ? '--no-program' : shell`-- ${program}`].join(' \\\n  ');
 }
 
-function failureHtml(
-  failure: Failure,
-  { index, replay, isOpen }: { readonly index: number; readonly replay: string | undefined; readonly isOpen: boolean },
-): string {
-  const { faults, findings, run, step, isReproduced, timeline } = failure;
-  const hint = hintFor(failure);
+function failureHtml({ failure, index, faults, hint, replay }: Entry, { isOpen }: { isOpen: boolean }): string {
+  const { findings, run, step, isReproduced, timeline } = failure;
   const facts = [
-    [faults.length > 1 ? 'Faults' : 'Fault', faults.map((fault) => escaped(labelOf(fault))).join('<br>') || 'none'],
+    [faults.length > 1 ? 'Faults' : 'Fault', faults.map(({ text }) => escaped(text)).join('<br>') || 'none'],
     [
       'Seen',
       run === 0
@@ -118,7 +110,7 @@ function failureHtml(
         : `${step === 0 ? 'after the start of the program' : `after step ${step}`} of run ${run}. ${isReproduced ? 'It recurred in a second run, and not in a control run.' : NOT_REPRODUCED}`,
     ],
     ['Hint', hint && escaped(hint)],
-    ['Replay', replay && `<code>${escaped(shell`keelson chaos replay ${replay}`)}</code>`],
+    ['Replay', replay && `<code>${escaped(replay)}</code>`],
   ];
   return `<article id="f${index}"><h3>${escaped(findings[0]?.text ?? '')}</h3>
 <dl>${facts.flatMap(([name, html]) => (html === undefined ? [] : `<dt>${name}<dd>${html}`)).join('')}</dl>
@@ -156,9 +148,9 @@ function outputHtml(output: readonly string[]): string {
   return output.length === 0 ? '' : `<pre>${escaped(excerpt(output, OUTPUT_LINES).join('\n'))}</pre>`;
 }
 
-function coverageHtml(coverage: Coverage): string {
+function coverageHtml(coverage: GroupCoverage): string {
   const { group, tried, untried } = coverage;
-  const faults = list(untried.map(({ fault, reason }) => `${describeFault(fault)}: ${reason}`));
+  const faults = list(untried.map(({ fault, reason }) => `${fault}: ${reason}`));
   const why = explainUntried(coverage);
   const notes = untried.length === 0 ? why : `<details><summary>${why}</summary>${faults}</details>`;
   return `<tr><td>${group}<td>${notes}<td>${tried}<td>${untried.length}`;

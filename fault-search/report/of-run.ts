@@ -10,7 +10,7 @@ import { describeCause } from './causes.ts';
 import { hintFor } from './hints.ts';
 import { reportHtml } from './html.ts';
 import { publish, type Report } from './publish.ts';
-import { excerpt, NOT_REPRODUCED, remarksOf, summaryOf } from './remarks.ts';
+import { excerpt, NOT_REPRODUCED, remarksOf } from './remarks.ts';
 import type { Incident, Result, TestCase } from './result.ts';
 import { incidentText } from './text.ts';
 
@@ -25,13 +25,14 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
   // The reports quote the test's variables, and the objects of a fork.
   const isPrivate = ['env', 'fork', 'fork-flag'].some((name) => test.flags.has(name));
   const write = isPrivate ? writePrivate : writeFile;
+  const result = resultOf(verdict, replays, files);
   await Promise.all([
-    write(files.html, reportHtml(verdict, replays)),
+    write(files.html, reportHtml(verdict, result)),
     ...all.flatMap((failure, i) =>
       replays[i] === undefined ? [] : write(replays[i], replayText(test, failure, replays[i])),
     ),
   ]);
-  return publish(resultOf(verdict, replays, files), { write });
+  return publish(result, { write });
 }
 
 /** Returns the result of a verdict. `replays` has the files of its failures, and then of its unconfirmed findings. */
@@ -69,7 +70,7 @@ function incidentOf(failure: Failure, replayFile: string | undefined): Incident 
   const { run, step, isReproduced, faults, findings } = failure;
   const accept = [...new Set(findings.map(nameOf))].flatMap((name) => ['--accept', name]);
   return {
-    summary: summaryOf(failure),
+    summary: `run ${run}: ${findings[0]?.text}${findings.length > 1 ? ` (and ${findings.length - 1} more)` : ''}`,
     cause: describeCause(failure),
     faults: faults.map(faultData),
     findings: findings.map(({ kind, text, output = [] }) => ({ kind, text, output: excerpt(output) })),

@@ -1,7 +1,7 @@
 import { counted } from '../../base/counted.ts';
 import { describeFault } from '../fault.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
-import { describeRepair, type Failure, type RepairedRun, type Verdict, type Warning } from '../verdict.ts';
+import { describeRepair, type RepairedRun, type Verdict, type Warning } from '../verdict.ts';
 import { quoted } from './text.ts';
 
 export const NOT_REPRODUCED = 'No second run confirmed it: the cause may be a rare race or the end of the search.';
@@ -28,10 +28,6 @@ export function remarksOf({ runs, failures, repaired, warnings, accepted, baseli
       : []),
   ];
 }
-
-/** Returns a failure's line in an index. */
-export const summaryOf = ({ run, findings: [first, ...more] }: Failure): string =>
-  `run ${run}: ${first?.text}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
 
 /** Returns the occasion of a warning. */
 export function occasionOf({ finding, faults }: Warning): string {

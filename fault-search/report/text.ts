@@ -22,18 +22,18 @@ export function reportText(result: Result, printed?: ReadonlySet<Incident>): str
 function failuresText(failures: readonly Incident[]): readonly string[] {
   const textOf = (failure: Incident): string => `${incidentText(failure)}\n`;
   if (failures.length < 2) return failures.map(textOf);
-  const causes = [...new Set(failures.map(({ cause }) => cause))];
-  const membersOf = (cause: string): readonly Incident[] => failures.filter((one) => one.cause === cause);
+  const causes = groupByCause(failures);
   return [
     `${counted(failures.length, 'failure')} with ${counted(causes.length, 'cause')}:`,
-    ...causes.flatMap((cause, i) => [
-      `  ${i + 1}. ${cause}`,
-      ...membersOf(cause).map((one) => `     - ${one.summary}`),
-    ]),
+    ...causes.flatMap(([cause, all], i) => [`  ${i + 1}. ${cause}`, ...all.map((one) => `     - ${one.summary}`)]),
     '',
-    ...causes.flatMap((cause, i) => [`Cause ${i + 1}: ${cause}\n`, ...membersOf(cause).map(textOf)]),
+    ...causes.flatMap(([cause, all], i) => [`Cause ${i + 1}: ${cause}\n`, ...all.map(textOf)]),
   ];
 }
+
+/** Returns each cause with its incidents, in the order of their discovery. */
+export const groupByCause = <T extends Incident>(all: readonly T[]): (readonly [string, readonly T[]])[] =>
+  [...new Set(all.map(({ cause }) => cause))].map((cause) => [cause, all.filter((one) => one.cause === cause)]);
 
 /** Returns the lines of an incident, which JUnit and GitHub's annotations have too. */
 export function incidentText({ heading, faults, findings, hint, log, replay, accept }: Incident): string {
@@ -61,11 +61,7 @@ function coverageTable(coverage: readonly GroupCoverage[]): readonly string[] {
 }
 
 /** Returns, for example, `12 not reached, 1 did not occur`. */
-export function explainUntried({
-  group,
-  tried,
-  untried,
-}: Omit<GroupCoverage, 'untried'> & { readonly untried: readonly { reason: string }[] }): string {
+export function explainUntried({ group, tried, untried }: GroupCoverage): string {
   if (tried + untried.length === 0)
     return group === 'leader' ? 'needs --replicas 2 and an election' : 'nothing to aim at';
   const reasons = untried.map(({ reason }) => reason);

@@ -1,13 +1,5 @@
-import type { FaultKind } from '../vocabulary.ts';
-
 /** The kinds of faults that a suite gets, in the order in which a test gets them. */
-export const SUITE_KINDS = [
-  'error',
-  'lose-response',
-  'conflict',
-  'delay-watch',
-  'expire-watch',
-] as const satisfies readonly FaultKind[];
+export const SUITE_KINDS = ['error', 'lose-response', 'conflict', 'delay-watch', 'expire-watch'] as const;
 export type SuiteKind = (typeof SUITE_KINDS)[number];
 
 /** A fault is `absent` if its write, which depends on timing, did not occur again. */
@@ -56,15 +48,8 @@ export const seriesOf = ({ test, sender, verb, resource }: Omit<Write, 'nth'>): 
 
 export const hitsWatch = ({ kind }: Fault): boolean => kind === 'delay-watch' || kind === 'expire-watch';
 
-export function describeFault({
-  kind,
-  sender,
-  verb,
-  resource,
-  nth,
-  site,
-  caller,
-}: Omit<Fault, 'kind'> & { readonly kind: string }): string {
+/** Returns one phrase, which begins with the name of the fault's kind. */
+export function describeFault({ sender, verb, resource, nth, site, caller, kind }: Fault): string {
   const place = site === '' ? '' : ` (${site}${caller === undefined ? '' : `, called from ${caller}`})`;
   return `${kind} at the ${sender}'s ${verb} #${nth} of ${resource}${place}`;
 }

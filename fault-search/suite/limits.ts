@@ -1,4 +1,4 @@
-import { LONGEST_TIMER_MS, type TimeLimits } from '../session.ts';
+import { LONGEST_TIMER_MS, positiveMs, type TimeLimits } from '../session.ts';
 
 /** Limits of `keelson chaos test`. Times are in milliseconds. */
 export const SUITE_LIMITS = {
@@ -53,9 +53,9 @@ export const SUITE_LIMITS = {
   quotedLines: 40,
 } as const;
 
-/** Returns `--search-time` and `--timeout`, whose defaults depend on each other. */
+/** Returns `--search-time` and `--timeout`, whose defaults depend on each other. Errors: UsageError. */
 export function timeLimitsOf(given: { searchMs?: number | undefined; timeoutMs?: number | undefined }): TimeLimits {
   const { searchMs = given.timeoutMs ?? SUITE_LIMITS.searchMs } = given;
   const { timeoutMs = Math.min(searchMs + SUITE_LIMITS.investigationMs, LONGEST_TIMER_MS) } = given;
-  return { searchMs, timeoutMs };
+  return { timeoutMs: positiveMs(timeoutMs, 'timeout'), searchMs: positiveMs(searchMs, 'search-time') };
 }

@@ -6,16 +6,9 @@ import { UsageError } from '../../config/usage-error.ts';
 import type { Flags } from '../../config/values.ts';
 import { formerNamesOf, renamed } from '../../fault-injection/former-names.ts';
 import { removeTree } from '../../io/node/remove-tree.ts';
+import type { CHAOS_SUITE_FLAGS } from '../flags.ts';
 import type { Report } from '../report/publish.ts';
-import {
-  createReportFolder,
-  INTERRUPTED,
-  positiveMs,
-  progress,
-  SEARCH_ENDED,
-  startDeadlines,
-  TIMED_OUT,
-} from '../session.ts';
+import { createReportFolder, INTERRUPTED, progress, SEARCH_ENDED, startDeadlines, TIMED_OUT } from '../session.ts';
 import { glob } from '../state/ignore.ts';
 import { GROUP_OF, parseSelectors } from '../vocabulary.ts';
 import { annotation } from './annotation.ts';
@@ -24,7 +17,6 @@ import { readChange, repositoryOf } from './change.ts';
 import { isolateSession, type Session } from './execute.ts';
 import { describeFault, type Fault, SUITE_KINDS } from './fault.ts';
 import type { Case } from './finding.ts';
-import type { CHAOS_SUITE_FLAGS } from './flags.ts';
 import { timeLimitsOf } from './limits.ts';
 import { replay } from './replay.ts';
 import { readReplay } from './replay-file.ts';
@@ -52,9 +44,7 @@ export async function chaosTest(command: readonly string[], flags: SuiteFlags, h
   const startMs = performance.now();
   const given = readReplayFlag(flags);
   const selects = selectionOf(flags);
-  const limitOf = (name: 'timeout' | 'search-time'): number | undefined =>
-    flags.has(name) ? positiveMs(flags.get(name) ?? 0, name) : undefined;
-  const limits = timeLimitsOf({ searchMs: limitOf('search-time'), timeoutMs: limitOf('timeout') });
+  const limits = timeLimitsOf({ searchMs: flags.get('search-time'), timeoutMs: flags.get('timeout') });
   const change = flags.has('since') ? await readChange(flags.get('since') ?? '', process.cwd()) : undefined;
   createReportFolder(flags.get('report-dir'));
   const report = await openReport(command, flags, host);
@@ -94,10 +84,11 @@ export function selectionOf(flags: SuiteFlags): (fault: Fault) => boolean {
   const names = flags.has('faults') ? flags.get('faults').map((name) => renamed('test', name) ?? name) : undefined;
   const selectors = parseSelectors(names, [...SUITE_KINDS, ...SUITE_KINDS.map((kind) => GROUP_OF[kind])]);
   const skipped = flags.get('skip').map((text) => glob(`*${text}*`, 's'));
-  const isSkipped = (fault: Fault): boolean =>
-    [fault.kind, ...formerNamesOf('test', fault.kind)].some((kind) =>
-      skipped.some((pattern) => pattern.test(`${describeFault({ ...fault, kind })} in ${fault.test}`)),
-    );
+  const isSkipped = (fault: Fault): boolean => {
+    const rest = `${describeFault(fault).slice(fault.kind.length)} in ${fault.test}`;
+    const names = [fault.kind, ...formerNamesOf('test', fault.kind)];
+    return skipped.some((pattern) => names.some((name) => pattern.test(name + rest)));
+  };
   return (fault) => (selectors.includes(fault.kind) || selectors.includes(GROUP_OF[fault.kind])) && !isSkipped(fault);
 }
 
@@ -114,6 +105,12 @@ async function openReport(command: readonly string[], flags: SuiteFlags, host: S
   });
 }
 
+const SHORTEN = 'raise it, or select fewer tests or --faults';
+const ADVICE = new Map<unknown, string>([
+  [SEARCH_ENDED, `--search-time passed; ${SHORTEN}`],
+  [TIMED_OUT, `--timeout passed; ${SHORTEN}. A shorter --search-time leaves time to investigate a failure.`],
+]);
+
 async function conduct(session: Session, command: readonly string[], workOf: WorkOf): Promise<Evidence> {
   const problems: Problem[] = [];
   let work = workOf([]);
@@ -124,12 +121,8 @@ async function conduct(session: Session, command: readonly string[], workOf: Wor
     work = workOf(capture.suites);
     if (capture.suites.length > 0) await work.run();
   } catch (error) {
-    const advice = 'raise it, or select fewer tests or --faults';
-    if (error === SEARCH_ENDED) problems.push({ text: `--search-time passed; ${advice}` });
-    else if (error === TIMED_OUT)
-      problems.push({
-        text: `--timeout passed; ${advice}. A shorter --search-time leaves time to investigate a failure.`,
-      });
+    const advice = ADVICE.get(error);
+    if (advice !== undefined) problems.push({ text: advice });
     else if (error !== INTERRUPTED) throw error;
   }
   const evidence = work.evidence();

@@ -132,6 +132,7 @@ it("explains a failed command by the program's last error in that step", () => {
 
 describe('the reports', () => {
   const files = { junit: '' };
+  const htmlOf = (one: Verdict, replays: readonly string[]): string => reportHtml(one, resultOf(one, replays, files));
   const runs = [
     { number: 1, isSystematic: true, faults: failure.faults, result: 'failed', text: MARKUP, durationMs: 1 },
   ] as const;
@@ -161,7 +162,7 @@ describe('the reports', () => {
   };
 
   it("keep users' text as text in HTML", () => {
-    const html = reportHtml(verdict, [MARKUP]);
+    const html = htmlOf(verdict, [MARKUP]);
     assert.doesNotMatch(html, /<script|https?:\/\//);
     assert.match(html, /<span class="added">\+ a: &lt;\/pre&gt;&lt;script&gt;&quot;&amp;/);
   });
@@ -191,7 +192,7 @@ describe('the reports', () => {
       lines.flatMap((line) => /^Cause \d|(?<=chaos replay )\w/.exec(line)?.[0] ?? []),
       ['Cause 1', 'a', 'c', 'Cause 2', 'b'],
     );
-    const html = reportHtml(long, replays);
+    const html = htmlOf(long, replays);
     const anchors = (pattern: RegExp) => [...html.matchAll(pattern)].map(([, id]) => id);
     assert.deepEqual(anchors(/<li><a href="#(\w+)"/g), anchors(/<(?:section|article) id="(\w+)"/g));
     assert.deepEqual(anchors(/<article id="(\w+)"/g), ['f0', 'f2', 'f1', 'f3']);
@@ -231,7 +232,7 @@ describe('the reports', () => {
 
   it('show the message of a Go panic instead of the end of its stack', () => {
     const output = ['starting', 'panic: nil map', ...Array.from({ length: 100 }, (_, i) => `frame ${i}`)];
-    assert.match(reportHtml({ ...verdict, output }, []), /<pre>panic: nil map\nframe 0\n/);
+    assert.match(htmlOf({ ...verdict, output }, []), /<pre>panic: nil map\nframe 0\n/);
   });
 
   it('are valid XML with a failed test case', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseFlags } from '../../../config/values.ts';
+import { CHAOS_SUITE_FLAGS } from '../../../fault-search/flags.ts';
 import { SUITE_KINDS } from '../../../fault-search/suite/fault.ts';
-import { CHAOS_SUITE_FLAGS } from '../../../fault-search/suite/flags.ts';
 import { selectionOf } from '../../../fault-search/suite/main.ts';
 
 const WRITE = {
