@@ -14,7 +14,7 @@ type Writer = keyof typeof FORMATS;
 export const formatReplay = (writer: Writer, fields: object): string =>
   `${JSON.stringify({ format: `${FORMATS[writer].name}/1`, ...fields }, undefined, 2)}\n`;
 
-/** Reads a replay file. `parse` throws a TypeError for an invalid field, as the functions below do. Errors: UsageError. */
+/** Reads a replay file. `parse` throws a TypeError for an invalid field. Errors: UsageError. */
 export function readReplayFile<T>(path: string, writer: Writer, parse: (file: JsonObject) => T): T {
   const { name, flag } = FORMATS[writer];
   const text = readText(path, flag);
