@@ -1,6 +1,6 @@
 type Command = 'inject' | 'test' | 'run';
 
-/** The names that faults had up to 0.7.0, which are still read. All commands accept those of `inject`. */
+/** The names that faults had up to 0.7.0, which are still read. Those of `inject` apply to the other rows too. */
 const FORMER_NAMES: Readonly<Record<Command, Readonly<Record<string, string>>>> = {
   inject: { 'lost-response': 'lose-response' },
   test: { 'failed-write': 'error', 'late-watch': 'delay-watch', 'broken-watch': 'expire-watch' },

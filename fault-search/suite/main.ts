@@ -87,7 +87,9 @@ export function selectionOf(flags: SuiteFlags): (fault: Fault) => boolean {
   const isSkipped = (fault: Fault): boolean => {
     const rest = `${describeFault(fault).slice(fault.kind.length)} in ${fault.test}`;
     const names = [fault.kind, ...formerNamesOf('test', fault.kind)];
-    return skipped.some((pattern) => names.some((name) => pattern.test(name + rest)));
+    // `error` alone is a common word in the names of tests, so it does not select that kind.
+    const isNamed = (pattern: RegExp, name: string): boolean => name !== 'error' || !pattern.test(name);
+    return skipped.some((pattern) => names.some((name) => isNamed(pattern, name) && pattern.test(name + rest)));
   };
   return (fault) => (selectors.includes(fault.kind) || selectors.includes(GROUP_OF[fault.kind])) && !isSkipped(fault);
 }

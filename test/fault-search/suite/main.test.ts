@@ -26,6 +26,8 @@ describe("a suite's faults", () => {
     [{ faults: 'write', skip: 'lose-response*emits an event' }, 'error,conflict'],
     [{ faults: 'write', skip: 'lost-response*emits an event' }, 'error,conflict'],
     [{ faults: 'write', skip: 'failed-write at' }, 'lose-response,conflict'],
+    [{ faults: 'write', skip: 'error at' }, 'lose-response,conflict'],
+    [{ faults: 'write', skip: 'error' }, 'error,lose-response,conflict'],
     [{ faults: 'write', skip: 'reject' }, 'error,lose-response,conflict'],
   ] as const)
     it(`with ${JSON.stringify(flags)} are ${expected}`, () => assert.equal(selected(flags), expected));
