@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
 import { type Running, run, start } from '../kit/process.ts';
 import { assertAsShown, linkPrograms, MAIN, readManual, type Step, skip, stepsOf } from './doc-steps.ts';
@@ -11,11 +12,11 @@ import { assertAsShown, linkPrograms, MAIN, readManual, type Step, skip, stepsOf
 const ROOT = process.cwd();
 
 /** A folder as a reader of the pages has it: `keelson-data` in it, and the programs on the path. */
-async function startedFolder(): Promise<{ readonly folder: string; readonly cluster: Running }> {
+async function startedFolder(...flags: string[]): Promise<{ readonly folder: string; readonly cluster: Running }> {
   const folder = await mkdtemp(join(tmpdir(), 'keelson docs '));
   await linkPrograms(folder);
   await symlink(join(ROOT, 'docs'), join(folder, 'docs'));
-  const cluster = start(process.execPath, [MAIN, 'up', '--port', '0'], { cwd: folder });
+  const cluster = start(process.execPath, [MAIN, 'up', '--port', '0', ...flags], { cwd: folder });
   await cluster.waitFor(/Ctrl-C stops it\./, 180_000).catch(async (error: unknown) => {
     await cluster.stop();
     await rm(folder, { recursive: true, force: true });
@@ -91,14 +92,14 @@ describe('the commands of the manual work as printed', { skip }, async () => {
 it("the README's command records a cluster", { skip }, async () => {
   const [step = assert.fail('no command')] = stepsOf(await readFile(join(ROOT, 'README.md'), 'utf8'), 'record');
   const args = step.command.replace('npx keelson ', '').split(' ');
-  const { folder, cluster } = await startedFolder();
+  const { folder, cluster } = await startedFolder('--members=1');
   const archive = join(folder, 'archive');
   let recorder: Running | undefined;
   try {
     await mkdir(archive);
     await symlink(join(folder, 'keelson-data', 'kubeconfig'), join(folder, 'prod.yaml'));
     await writeFile(join(folder, 'backup.key'), randomBytes(32).toString('base64'), { mode: 0o600 });
-    const local = args.map((word) => (word.startsWith('s3://') ? archive : word));
+    const local = args.map((word) => (word.startsWith('s3://') ? pathToFileURL(archive).href : word));
     recorder = start(process.execPath, [MAIN, ...local], { cwd: folder });
     await recorder.waitFor(/archived a base/, 180_000);
   } finally {
