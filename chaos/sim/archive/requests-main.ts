@@ -3,9 +3,9 @@
 import { REQUEST_KINDS } from '../../../backup/object-store.ts';
 import { countRequests, HOUR_MS } from './requests.ts';
 
-const LOADS = { nothing: undefined, 'every second': 1000 };
+const LOADS = { idle: undefined, 'one write per second': 1000 };
 
-process.stdout.write('| users write | PUT | LIST | GET | DELETE | a month |\n|---|--:|--:|--:|--:|--:|\n');
+process.stdout.write('| workload | PUT | LIST | GET | DELETE | cost per month |\n|---|--:|--:|--:|--:|--:|\n');
 for (const [name, writeMs] of Object.entries(LOADS)) {
   const { perDay, dollarsPerMonth } = await countRequests({
     warmUpMs: 2.5 * HOUR_MS,
