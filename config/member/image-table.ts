@@ -50,7 +50,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
   {
     names: FROM_FILES.map((name) => `${name}_FILE`),
     fate: 'takes effect',
-    text: 'The file has the value of the variable without the last _FILE. A file that cannot be read is rejected.',
+    text: 'Each names a file with the value of a variable: for example, ETCD_NAME_FILE sets ETCD_NAME.',
   },
   {
     names: ['ETCD_ROOT_PASSWORD_FILE'],
@@ -91,7 +91,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
       'ETCD_SNAPSHOT_HISTORY_LIMIT',
     ),
     fate: 'harmless',
-    text: "They serve only the two variables above and Bitnami's snapshot.sh.",
+    text: "Keelson ignores them. They configure only Bitnami's scripts for snapshots and restores.",
   },
   {
     names: [
@@ -100,7 +100,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
       ...['MY_STS_NAME', 'MY_POD_NAME'],
     ],
     fate: 'harmless',
-    text: 'They control how the scripts add and remove members. Declared members join by themselves, and never leave.',
+    text: "They control how Bitnami's scripts add and remove members. Declared members join by themselves.",
   },
   {
     names: [
@@ -121,7 +121,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
   {
     names: ['BITNAMI_DEBUG', 'MODULE', 'ETCD_PID_FILE', ...withFiles('ETCDCTL_API')],
     fate: 'harmless',
-    text: 'They affect only the scripts.',
+    text: "They affect only Bitnami's scripts.",
   },
   { names: ['ETCD_ENABLE_V2'], fate: 'harmless', text: 'It causes a warning. Clients of the v2 API get an error.' },
 ];
@@ -131,7 +131,7 @@ export const IMAGE_PATHS: readonly ImageRow[] = [
   {
     names: BITNAMI.unreadFiles,
     fate: 'harmless',
-    text: "As in Bitnami's image, they are read only as --config-file. Otherwise they cause a warning.",
+    text: 'The member ignores these files, with a warning, unless --config-file names one of them.',
   },
   {
     names: BITNAMI.volumes,
@@ -141,7 +141,7 @@ export const IMAGE_PATHS: readonly ImageRow[] = [
   {
     names: [ETCD_WORKING_DIR, '/', BITNAMI.workingDir],
     fate: 'takes effect',
-    text: 'The working directories of the images. NAME.etcd and a relative data directory are sought in each.',
+    text: 'The member searches them for existing data, because they are the working directories of other etcd images.',
   },
   {
     names: ['/opt/bitnami/scripts/etcd/healthcheck.sh'],
@@ -152,7 +152,7 @@ export const IMAGE_PATHS: readonly ImageRow[] = [
     names: ['entrypoint.sh', 'run.sh', 'setup.sh', 'snapshot.sh', 'prestop.sh', 'preupgrade.sh'],
     fate: 'rejected',
     when: () => true,
-    text: 'the image lacks these scripts, so the runtime names the missing one; use the command etcd',
+    text: 'a container that runs one of these scripts fails to start. Set its command to `etcd`, which runs Keelson',
   },
   {
     names: ['/snapshots', '/init-snapshot', `${BITNAMI.dataDir}/new_member_envs`, `${BITNAMI.dataDir}/member_id`],

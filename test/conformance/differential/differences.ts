@@ -37,7 +37,7 @@ const rejects = (code: number, text: string) => (): Answer => ({ code, text, mes
 export const INVALID_SORT: Difference = {
   id: 'invalid-sort',
   area: 'KV',
-  etcd: '3.5 accepts some invalid sort options. It treats an unknown order as none, and an unknown target as the key, unless it crashes (next row).',
+  etcd: '3.5 accepts a sort order that does not exist (`sort_order: 3`), and treats it as `NONE`.',
   keelson: 'InvalidArgument, `etcdserver: invalid sort option`.',
   why: 'etcd 3.6 and later do the same.',
   ours: rejects(3, 'etcdserver: invalid sort option'),
@@ -71,7 +71,7 @@ export const MALFORMED: Difference = {
   id: 'malformed-words',
   area: 'Wire',
   etcd: 'Names the Go field or message in which a request is malformed (`proto: wrong wireType = 0 for field Key`).',
-  keelson: 'The same code and the same beginning, up to `proto: `; then its own text.',
+  keelson: 'The gRPC status code is the same. The error message is the same up to `proto: `, and differs after that.',
   why: 'The text comes from a protobuf library and differs between etcd 3.6 and 3.7. No client can act on it.',
   ours: (theirs, is) => {
     const beginning = theirs.text.slice(0, theirs.text.indexOf('proto: '));
@@ -83,7 +83,7 @@ export const FIELD_NUMBER: Difference = {
   id: 'field-number',
   area: 'Wire',
   etcd: '3.5 skips fields whose number protobuf does not allow (2^29 and above).',
-  keelson: 'The request is malformed (Internal).',
+  keelson: 'Rejects a request with such a field number (Internal).',
   why: 'The protobuf library of etcd 3.7 rejects them, as the format says.',
   ours: rejects(13, 'grpc: error unmarshalling request: proto: illegal tag: field number too large'),
 };
@@ -92,7 +92,7 @@ export const UTF8: Difference = {
   id: 'utf-8',
   area: 'Wire',
   etcd: '3.5 accepts any bytes for a `string`.',
-  keelson: 'The request is malformed (Internal).',
+  keelson: 'Rejects a request with a `string` that is not UTF-8 (Internal).',
   why: 'The protobuf library of etcd 3.7 rejects what is not UTF-8. Keys and values are `bytes` and may be anything.',
   ours: rejects(13, 'grpc: error unmarshalling request: string field contains invalid UTF-8'),
 };
@@ -120,7 +120,7 @@ export const STATUS_FIELDS: Difference = {
   area: 'Version',
   etcd: '3.5.16 reports its own version in Status, but no storage version, quota or downgrade.',
   keelson:
-    'Reports the etcd release that it is compatible with, its storage version and quota, and that no downgrade is active. Fields 1000 and 1001 have the size of the live data and its limit.',
+    'Reports the etcd release that it is compatible with, its storage version and quota, and that no downgrade is active. StatusResponse also has `dataBytes`, the size of the live data, and `dataLimitBytes`, its limit (protobuf fields 1000 and 1001).',
   why: 'etcd 3.6 and later have these fields, except 1000 and 1001. API servers need those two to reject growth before the store is full.',
   ours: (theirs, is) =>
     but(theirs, () => ({
@@ -154,8 +154,9 @@ export const STORED_HASH: Difference = {
 export const FILE_HASH: Difference = {
   id: 'file-hash',
   area: 'Maintenance',
-  etcd: 'Hash covers the whole database, including the members and the version of its layout.',
-  keelson: 'Hash uses the same method. Its value differs, because the members differ.',
+  etcd: 'Hash covers the whole database, including the member list and the storage version.',
+  keelson:
+    'Hash covers the same data. A Keelson cluster has its own member list, so its hash differs from that of an etcd with the same keys.',
   why: 'The two clusters in the comparison have different members, and the hash includes them.',
   ours: (theirs, is) => but(theirs, () => ({ hash: (is.messages[0] as Fields | undefined)?.['hash'] })),
 };

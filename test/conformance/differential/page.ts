@@ -2,8 +2,9 @@ import { AREAS, DIFFERENCES } from './differences.ts';
 
 const HEAD = `# Differences from etcd
 
-This page lists the responses and metrics in which Keelson differs from etcd. To decide on a migration, begin with
-[Replacing etcd](migrating.md).
+This page lists the details in which Keelson's responses and metrics differ from etcd's. Other pages describe the larger
+differences: [features and operation](migrating.md), [the quota and defragmentation](members.md#space), and
+[TLS and requests from web pages](tls.md).
 
 This page is generated (\`KEELSON_REWRITE=1 npm test -- rpc/differences\`); do not edit it.
 
@@ -18,7 +19,7 @@ also in authentication and the JSON gateway. The table comes from
 `;
 
 const TAIL = `
-There are three more differences:
+These differences are not part of that comparison:
 
 - One watch response can have the events of several revisions, even if the watcher keeps up.
 - An election's campaign fails if its lease ends during the wait. etcd makes that candidate the leader.
