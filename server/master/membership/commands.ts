@@ -53,7 +53,10 @@ async function leaveCluster(machine: MasterMachine, options: RebuildOptions): Pr
   const { name, peerUrl } = record;
   const { endpoints = record.others, print } = options;
   if (endpoints.length === 0)
-    throw createFailure(`${name} is the only master; restore a backup. Nothing was done`, { action: 'restore' });
+    throw createFailure(
+      `${name} knows no other master. If others have just joined, pass their client URLs with --endpoints. If it is the only master, restore a backup. Nothing was done`,
+      { action: 'restore' },
+    );
   const connect = (...urls: readonly string[]): KvClient => connectTo(machine, urls);
   return using(connect(...endpoints), async (cluster) => {
     const steps = { cluster, connect, clock: machine.clock, name, peerUrl, timeoutMs: MASTER_LIMITS.callMs, print };
