@@ -267,7 +267,12 @@ describe('obtaining the credentials', () => {
     { metrics: new Registry(), logger },
   );
   const rows: readonly (readonly [what: string, how: Attempt, message: RegExp, isSent: boolean])[] = [
-    ['another cluster', { serving: impostor, caPem: other.certificatePem }, /does not match the token/, false],
+    [
+      'another cluster',
+      { serving: impostor, caPem: other.certificatePem },
+      /does not match the token.*setup join-commands.* or keelson token create/,
+      false,
+    ],
     ['a server that only has the CA certificate', { serving: impostor }, /cannot join https.*certificate/, false],
     [
       'a server that adds its own CA',
@@ -292,7 +297,12 @@ describe('obtaining the credentials', () => {
       /belongs to the master first/,
       true,
     ],
-    ['an expired token', { token: () => newToken(-1) }, /the token expired at/, true],
+    [
+      'an expired token',
+      { token: () => newToken(-1) },
+      /the token expired at .*setup join-commands.* or keelson token create/,
+      true,
+    ],
     [
       "a node's token",
       { token: async () => ({ ...(await newToken()), id: 'abcdef', secret: '0123456789abcdef' }) },

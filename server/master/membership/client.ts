@@ -8,7 +8,7 @@ import type { HttpResponse } from '../../../kube-client/connections.ts';
 import type { Host } from '../../host/host.ts';
 import { API_SERVER_NAME } from '../state/keys/credentials.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../state/limits.ts';
-import { caHashOf, type JoinToken, tokenText } from '../state/token.ts';
+import { caHashOf, type JoinToken, NEW_TOKEN, tokenText } from '../state/token.ts';
 import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest, PAUSE_PATH } from './protocol.ts';
 
 /** The masters to join through. */
@@ -44,7 +44,7 @@ export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const caPem = greeting.cas.find((ca) => ca.hash === token.caHash)?.pem;
   if (caPem === undefined)
     throw createFailure(
-      `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, mistyped, or older than the cluster's CA. Run keelson token create on a master`,
+      `cannot join: the CA of ${url} does not match the token, which was not sent. It is of another cluster, mistyped, or older than the cluster's CA; ${NEW_TOKEN}`,
       { action: 'rejoin' },
     );
   const skewMs = target.host.clock.wallMs() - greeting.nowMs;

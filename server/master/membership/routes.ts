@@ -14,7 +14,7 @@ import type { Authorities } from '../state/keys/authorities.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import type { SettingsCopy } from '../state/settings/copy.ts';
 import { releaseIn } from '../state/settings/release.ts';
-import { caHashOf, findToken, parseToken, readToken } from '../state/token.ts';
+import { caHashOf, findToken, NEW_TOKEN, parseToken, readToken } from '../state/token.ts';
 import { answerChallenge, DISCOVERY_PATH, tokenIdOf } from './discovery.ts';
 import { findPredecessor } from './predecessor.ts';
 import { openProofKey } from './preshared-token.ts';
@@ -165,7 +165,6 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
 }
 
 const NO_STORE = 'this master cannot read the store; the cluster may have no quorum';
-const NEW_TOKEN = 'run keelson token create on a master to get a new one';
 
 const json = (body: Greeting | JoinGrant | PauseReport): Reply =>
   bytesReply(200, 'application/json', JSON.stringify(body), { 'cache-control': 'no-store' });

@@ -52,6 +52,10 @@ export function parseToken(text: string): JoinToken | undefined {
   return caHash === undefined || id === undefined || secret === undefined ? undefined : { caHash, id, secret };
 }
 
+/** The advice for a rejected token. Neither side of a join knows whether `keelson setup` has installed the other. */
+export const NEW_TOKEN =
+  'for a new token, run sudo keelson setup join-commands on a master, or keelson token create if you do not use keelson setup';
+
 /** Reports whether a text is a node's token, or a possibly damaged token of `keelson token create`. */
 export const resemblesIssuedToken = (text: string): boolean => /keelson1\./i.test(text) || NODE_TOKEN.test(text.trim());
 
