@@ -77,7 +77,7 @@ export function describeStrange(dataDir: string, { obstacles, hasEtcd, isUsed }:
   if (hasEtcd || isUsed)
     return `${dataDir} has the data of ${hasEtcd ? 'etcd' : 'a member'}, but cannot be used with ${obstacles.join(', ')}: move that out of the directory. Nothing was changed`;
   const more = obstacles.length > 3 ? ` and ${obstacles.length - 3} more` : '';
-  return `${dataDir} is not a Keelson data directory and is not empty (it has ${obstacles.slice(0, 3).join(', ')}${more}): choose an empty directory or a new one. Nothing was changed`;
+  return `${dataDir} is not a Keelson data directory and is not empty (it has ${obstacles.slice(0, 3).join(', ')}${more}): choose an empty directory or a new one, or move those files away. Nothing was changed`;
 }
 
 function wayFromEtcd({ name, dataDir, initialCluster, advertisePeerUrls }: MemberConfig): string {

@@ -47,7 +47,7 @@ const DIRECTORIES: readonly (readonly [readonly string[], string, RegExp | undef
   [['member/snap/db'], 'etcd', /is an etcd data directory.*keelson snapshot import --from .* --name m1 /],
   [['member/notes.txt'], 'strange', /is not a Keelson data directory and is not empty \(it has member\)/],
   [['new_member_envs', 'member_id'], 'empty', undefined],
-  [['notes.txt', 'backup.db'], 'strange', /\(it has backup\.db\)/],
+  [['notes.txt', 'backup.db'], 'strange', /\(it has backup\.db\): choose .*, or move those files away/],
   [['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], 'strange', /\(it has a, b, c and 2 more\): choose an empty directory/],
   [['snapshots/monday.db'], 'strange', /is not empty \(it has snapshots\)/],
   [['member/snap/db', 'wal/notes.txt'], 'strange', /has the data of etcd, but cannot be used with wal: move that/],
