@@ -27,6 +27,8 @@ export interface ObjectStore {
   list(prefix: string, after?: string, limit?: number): Promise<readonly StoredObject[]>;
   /** Does nothing if the object does not exist. */
   remove(name: string): Promise<void>;
+  /** Returns the path of a store on a directory, if that does not exist. Only `put` creates it. */
+  findMissingDirectory?(): Promise<string | undefined>;
   /** Fails the requests in progress and all later ones. */
   close(): void;
 }

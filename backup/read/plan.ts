@@ -41,8 +41,11 @@ export async function listArchive(
 /** Returns all timelines, or the one with the given number. Errors: ArchiveError, OUT_OF_RANGE if there is none. */
 export async function findTimelines(archive: Archive, only?: number): Promise<readonly Timeline[]> {
   const all = await archive.timelines();
-  if (all.length === 0)
-    throw new ArchiveError('OUT_OF_RANGE', 'there is no archive at this URL', { isTransient: true });
+  if (all.length === 0) {
+    const missing = await archive.store.findMissingDirectory?.();
+    const reason = missing === undefined ? '' : `: the directory ${missing} does not exist`;
+    throw new ArchiveError('OUT_OF_RANGE', `there is no archive at this URL${reason}`, { isTransient: true });
+  }
   const found = all.filter(({ number }) => (only ?? number) === number);
   if (found.length > 0) return found;
   const numbers = all.map(({ number }) => number).join(', ');

@@ -104,6 +104,10 @@ export class FileStore implements ObjectStore {
     });
   }
 
+  findMissingDirectory(): Promise<string | undefined> {
+    return this.#attempt(async () => ((await stat(this.#root).catch(ifAbsent)) === undefined ? this.#root : undefined));
+  }
+
   close(): void {
     this.#isClosed = true;
   }

@@ -23,6 +23,9 @@ export async function follow(settings: FollowSettings): Promise<number> {
   await checkNewArchive(settings.archive);
   const left = await withArchive(settings.archive, findLastDeparture); // a wrong key or bucket fails at once
   const logger = createLogger({ level: 'info', format: 'json', outputs: ['stderr'] }, {});
+  const missing = await withArchive(settings.archive, async ({ store }) => store.findMissingDirectory?.());
+  if (missing !== undefined)
+    logger.warn({ path: missing }, "the archive's directory does not exist, and will be created");
   if (left !== undefined) logger.warn({}, describeDeparture(left));
   const follower = 'context' in settings ? await clusterFollower(settings, logger) : storeFollower(settings, logger);
   const parts: FollowParts = { source: follower.health, archiver: undefined };

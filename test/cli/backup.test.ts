@@ -20,7 +20,8 @@ import { planMaster } from '../../server/master/start/plan.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
 import { archiveOn, FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { run } from '../kit/process.ts';
+import { run, start } from '../kit/process.ts';
+import { eventually } from '../kit/wait.ts';
 import { HandClock } from '../member/hand-clock.ts';
 
 const folder = await temporaryFolder();
@@ -156,6 +157,39 @@ test('a master is restored only from an archive that has its keys, and otherwise
     );
   }
   assert.deepEqual(await readdir(path), ['archive']);
+});
+
+test('a command that reads or prunes an archive reports a missing directory, and creates nothing', async (t) => {
+  const { path, remove } = await temporaryFolder();
+  t.after(remove);
+  for (const line of [
+    'backup list',
+    'backup verify',
+    'backup drill',
+    'backup restore --latest --snapshot-file=a.db',
+    'backup prune --keep-all=1d',
+    'backup remove --timeline=1',
+    'backup repair',
+    'history configmap/a',
+    'diff --since=1h',
+    'fork',
+  ]) {
+    const args = [KEELSON, ...line.split(' '), `--backup-url=file://${path}/typo`];
+    const { code, stdout, stderr } = await run(process.execPath, args, { cwd: path });
+    assert.match(`${line}: ${stdout}${stderr}`, /no archive at this URL: the directory \S+typo does not exist/);
+    assert.equal(code, line === 'backup drill' ? 1 : 2, line);
+    assert.deepEqual(await readdir(path), [], line);
+  }
+});
+
+test('follow warns that it will create a missing directory', async (t) => {
+  const { path, remove } = await temporaryFolder();
+  const flags = [`--endpoints=http://127.0.0.1:${await freePorts(1)}`, '--data-dir=copy', '--backup-encryption=false'];
+  const args = [KEELSON, 'backup', 'follow', '--backup-url=file://./typo', ...flags];
+  const follower = start(process.execPath, args, { cwd: path });
+  t.after(() => follower.stop().then(remove));
+  const hasWarned = () => /typo.*does not exist|will be created.*typo/.test(follower.errors());
+  await eventually('the warning', hasWarned, { timeoutMs: 30_000, about: follower.errors });
 });
 
 test('restore writes a snapshot file, and nothing for a point outside the archive', async () => {
