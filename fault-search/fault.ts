@@ -73,9 +73,8 @@ export const ENDING_TEXTS = {
   'cut-watch': 'is cut',
 } as const;
 
-/** Returns the name of a fault, as `keelson chaos inject` has it, and its description. */
-export const labelOf = (fault: Fault): string =>
-  `${fault.kind === 'control-plane' ? fault.outage : fault.kind}: ${describeFault(fault)}`;
+/** Returns the name of a fault, as `--faults` takes it, and its description. */
+export const labelOf = (fault: Fault): string => `${fault.kind}: ${describeFault(fault)}`;
 
 /** Returns one sentence, without a full stop. */
 export function describeFault(fault: Fault): string {

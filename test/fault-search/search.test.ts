@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import type { RecordedRequest } from '../../fault-injection/types.d.ts';
 import { confirm } from '../../fault-search/confirm.ts';
 import { filledRuns, randomRuns, stepOf, systematicRuns, type Trace } from '../../fault-search/explore.ts';
-import { describeFault, type Fault, parseFault, type Trigger } from '../../fault-search/fault.ts';
+import { describeFault, type Fault, labelOf, parseFault, type Trigger } from '../../fault-search/fault.ts';
 import { Leadership } from '../../fault-search/leadership.ts';
 import { type PlanOptions, SearchPlan } from '../../fault-search/plan.ts';
 import { reduce } from '../../fault-search/reduce.ts';
 import { parseFaults } from '../../fault-search/replay-format.ts';
 import type { TrialResult } from '../../fault-search/trial/types.ts';
 import type { RunRecord } from '../../fault-search/verdict.ts';
-import { FAULT_GROUPS } from '../../fault-search/vocabulary.ts';
+import { FAULT_GROUPS, FAULT_KINDS, parseSelectors } from '../../fault-search/vocabulary.ts';
 import { key } from './entries.ts';
 
 const write = (step: number, by: Trigger['by'], verb: string, resource: string): Trigger => ({
@@ -230,6 +230,14 @@ describe('a plan', () => {
     return plan.coverage(runs).flatMap(({ untried }) => untried);
   }
   const all = systematicRuns(TRACE, FAULT_GROUPS).flat();
+
+  it('selects each fault by the name that a report prints', () => {
+    assert.ok(all.some(({ kind }) => kind === 'control-plane'));
+    for (const label of all.map(labelOf)) {
+      const selectors = parseSelectors(label.split(':', 1), FAULT_KINDS);
+      assert.ok(systematicRuns(TRACE, selectors).flat().map(labelOf).includes(label), label);
+    }
+  });
 
   it('gives each fault to one shard', () => {
     const left = [1, 2].flatMap((index) => untriedOf({ shard: { index, count: 2 } }));
