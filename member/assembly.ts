@@ -13,27 +13,17 @@ import type { LinearizableReads } from './clients/linearizable-reads.ts';
 import type { Proposals } from './clients/proposals.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import type { MemberFoundation } from './components.ts';
+import { makeLeases, makeReclaimer, makeScrubber, makeSlowness } from './composition/background.ts';
+import { makeProposals, makeReads, makeTokens, makeWatches } from './composition/clients.ts';
+import { makeDriver, makeRaft, makeReplica, makeStartElection } from './composition/consensus.ts';
 import {
   makeCompactor,
-  makeDriver,
   makeFollowerLog,
-  makeLeases,
-  makePeers,
-  makeProposals,
-  makeRaft,
-  makeReads,
-  makeReclaimer,
-  makeRemovalReports,
-  makeReplica,
-  makeScrubber,
   makeSlowDisk,
-  makeSlowness,
   makeSnapshotReceiver,
   makeSnapshotSender,
-  makeStartElection,
-  makeTokens,
-  makeWatches,
-} from './composition.ts';
+} from './composition/log.ts';
+import { makePeers, makeRemovalReports } from './composition/peers.ts';
 import { DEFAULT_AUTH } from './config.ts';
 import type { MemberContext } from './context.ts';
 import type { Driver } from './driver.ts';
@@ -54,7 +44,10 @@ import { makeFounding } from './start/founding-calls.ts';
 import type { OpenedMember } from './start/opened-member.ts';
 import type { StartElection } from './start/start-election.ts';
 
-/** Creates and holds the components of one member. `composition.ts` connects each of them to the others. */
+/**
+ * Creates and holds the components of one member. Each function in `composition/` connects one of them to the others.
+ * Dependencies that a component needs only at run time are looked up in the context when they are used.
+ */
 export class MemberAssembly implements MemberContext {
   readonly member: LocalMember;
   readonly opened: OpenedMember;

@@ -19,7 +19,7 @@ export const LEASE_MUTATIONS: readonly Mutation[] = [
   planted('lease-revoked-by-an-old-leader', {
     story: 'etcd #12528, #15247: a deposed leader forwards a revocation to its successor, which has renewed the lease',
     profile: 'leases',
-    file: 'member/composition.js',
+    file: 'member/composition/background.js',
     find: 'const data = encodeLogCommand(freshId(member), { case: "leaseRevoke", leaseRevoke: { ID } }); context.driver.append({ type: "normal", data });',
     replace:
       "void context.proposals.propose({ case: 'leaseRevoke', leaseRevoke: { ID } }, member.deadline()).catch(() => undefined);",

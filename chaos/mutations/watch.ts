@@ -66,7 +66,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
   planted('watch-forgets-a-snapshot', {
     story: 'watchers are not notified that a snapshot replaced the store: its events are never delivered',
     profile: 'snapshots',
-    file: 'member/composition.js',
+    file: 'member/composition/log.js',
     find: 'context.watches.reset(revision, compactRevision);',
     replace: '',
   }),

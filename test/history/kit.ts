@@ -92,6 +92,13 @@ export class PastCluster {
     );
   }
 
+  /** Asserts that `ask` fails with this status code and message. */
+  async rejects(code: number, message: RegExp, ...request: [string, Parameters, string?]): Promise<void> {
+    const answer = await this.ask(...request);
+    assert.equal(answer.code, code, JSON.stringify(answer.body));
+    assert.match(answer.body.message, message);
+  }
+
   /** Undeletes, and returns `resource/name outcome: notes` for each object. */
   async undelete(parameters: Parameters, user?: string): Promise<readonly string[]> {
     const { code, body } = await this.ask('undelete', parameters, user);
