@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { mkdtemp } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CPU_SUFFIX } from '../headline/ratios.ts';
 import { type Run, recorderOf } from '../headline/results.ts';
@@ -8,9 +6,8 @@ import { ApiConnection } from '../kube/api-connection.ts';
 import { PROTOBUF_CODEC } from '../kube/codecs.ts';
 import { nameOf } from '../kube/objects.ts';
 import { podsPath } from '../kube/pods.ts';
-import type { SideName } from '../kube/servers.ts';
 import { whileWatched } from '../kube/watchers.ts';
-import { startMaster, TARGET } from '../ordinary/master.ts';
+import { type Side, startSide, TARGET } from '../ordinary/master.ts';
 import { usageOf } from '../usage.ts';
 import { largePod, type PodOf, smallPod } from './pods.ts';
 import { createNamespace, type Place, policy, quota, type Rule, startWebhooks } from './rules.ts';
@@ -18,11 +15,6 @@ import { createNamespace, type Place, policy, quota, type Rule, startWebhooks } 
 const SIZES = { connections: 4, clients: 16, pods: 500, warmUpRounds: 1, rounds: 3 };
 /** Caches and controllers take in the last writes meanwhile. */
 const SETTLE_MS = 300;
-/** Keelson's ports, which differ from those of Kubernetes' side. */
-const OWN_PORTS = {
-  port: TARGET.port + 1,
-  flags: ['--listen-client-urls=https://0.0.0.0:3001', '--listen-peer-urls=https://0.0.0.0:4001'],
-};
 
 interface Load {
   readonly name: string;
@@ -37,12 +29,6 @@ const loadsWith = (webhooks: Rule): readonly Load[] => [
   { name: 'a quota', rules: [quota], podOf: smallPod, watchers: 0 },
   { name: "a real cluster's write", rules: [webhooks, policy, quota], podOf: largePod, watchers: 10 },
 ];
-
-interface Side {
-  readonly name: SideName;
-  readonly port: number;
-  readonly pids: readonly number[];
-}
 
 /** Measures the creation of Pods under admission rules. Both masters run at the same time, and take turns. */
 export async function measureAdmitted(run: Run): Promise<void> {
@@ -68,12 +54,6 @@ export async function measureAdmitted(run: Run): Promise<void> {
         recorderOf(run, side.name)(load.name + CPU_SUFFIX, 'µs', [(1e6 * cpuSeconds) / count]);
       }
     }
-}
-
-async function startSide(name: SideName, parent: string): Promise<Side> {
-  const options = name === 'keelson' ? OWN_PORTS : { port: TARGET.port };
-  const programs = await startMaster(name, await mkdtemp(join(parent, 'side-')), options);
-  return { name, port: options.port, pids: programs.map(({ pid }) => pid) };
 }
 
 /** Returns the time until every watcher has seen every Pod, and the master's CPU time. */

@@ -57,6 +57,34 @@ export async function startMaster(
   return programs;
 }
 
+/** A master that runs beside others. */
+export interface Side {
+  readonly name: SideName;
+  readonly port: number;
+  readonly pids: readonly number[];
+}
+
+/**
+ * Starts a master beside others, in a new folder below `parent`. Kubernetes has the default ports. Each master of
+ * Keelson needs its own `offset` above 0, which is added to its ports.
+ */
+export async function startSide(
+  name: SideName,
+  parent: string,
+  {
+    offset = name === 'keelson' ? 1 : 0,
+    flags = [],
+  }: { readonly offset?: number; readonly flags?: readonly string[] } = {},
+): Promise<Side> {
+  const [folder, port] = [await mkdtemp(join(parent, 'side-')), TARGET.port + offset];
+  const urls = [
+    `--listen-client-urls=https://0.0.0.0:${3000 + offset}`,
+    `--listen-peer-urls=https://0.0.0.0:${4000 + offset}`,
+  ];
+  const programs = await startMaster(name, folder, { port, flags: name === 'keelson' ? [...flags, ...urls] : flags });
+  return { name, port, pids: programs.map(({ pid }) => pid) };
+}
+
 /** Runs another master of Keelson, so that the measured one finds its code caches whatever ran before. */
 export async function writeMasterCaches(folder: string): Promise<void> {
   const programs = await startMaster('keelson', await mkdtemp(join(folder, 'earlier-')));

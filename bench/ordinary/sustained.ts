@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { mkdtemp } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CPU_SUFFIX, withProcesses } from '../headline/ratios.ts';
 import { countText, type Run } from '../headline/results.ts';
@@ -11,7 +9,7 @@ import { nameOf } from '../kube/objects.ts';
 import { podStatus, podsPath } from '../kube/pods.ts';
 import type { PlannedRequest } from '../kube/requests.ts';
 import { childrenOf, ownUsageOf, threadCpuSeconds, usageOf } from '../usage.ts';
-import { send, startMaster, TARGET } from './master.ts';
+import { type Side, send, startSide, TARGET } from './master.ts';
 import { crdOf, podOf, ROUTES, routeOf } from './objects.ts';
 
 const SIZES = { connections: 16, clients: 64, writes: 1_500, warmUpRounds: 5, rounds: 3 };
@@ -46,17 +44,16 @@ const LOADS: readonly Load[] = [
   },
 ];
 
-interface Side {
-  readonly port: number;
-  readonly pids: readonly number[];
-}
-
 /** Measures writes on warm masters in turns: Kubernetes, and Keelson with each number of API-server processes. */
 export async function measureSustained({ folder, scaled, record }: Run): Promise<void> {
-  const kubernetes = await startSide(folder, 0);
+  const kubernetes = await startSide('kubernetes', folder);
   const ours = await Promise.all(
-    PROCESSES.map(async (processes) => ({ processes, ...(await startSide(folder, processes)) })),
+    PROCESSES.map(async (processes) => {
+      const options = { offset: processes, flags: [`--apiserver-workers=${processes}`] };
+      return { processes, ...(await startSide('keelson', folder, options)) };
+    }),
   );
+  for (const { port } of [kubernetes, ...ours]) await send(CRDS, { port, method: 'POST', body: crdOf(0, 100) });
   await pause(NEW_CRD_MS);
   const [writes, warmUp] = [scaled(SIZES.writes), scaled(SIZES.warmUpRounds)];
   const rounds = warmUp + scaled(SIZES.rounds);
@@ -85,21 +82,6 @@ export async function measureSustained({ folder, scaled, record }: Run): Promise
       ours: each.map((pid) => ownUsageOf([pid]).residentBytes / 1e6),
     });
   }
-}
-
-/** Starts Keelson with this many API-server processes, or Kubernetes for 0. */
-async function startSide(parent: string, processes: number): Promise<Side> {
-  const [folder, port] = [await mkdtemp(join(parent, 'side-')), TARGET.port + processes];
-  const flags = [
-    `--apiserver-workers=${processes}`,
-    `--listen-client-urls=https://0.0.0.0:${3000 + processes}`,
-    `--listen-peer-urls=https://0.0.0.0:${4000 + processes}`,
-  ];
-  const programs = await (processes === 0
-    ? startMaster('kubernetes', folder)
-    : startMaster('keelson', folder, { port, flags }));
-  await send(CRDS, { port, method: 'POST', body: crdOf(0, 100) });
-  return { port, pids: programs.map(({ pid }) => pid) };
 }
 
 /** Returns the rate, and the CPU time per write of all threads, of the busiest, and of the first program's main one. */

@@ -1,13 +1,12 @@
-import type { Catalog } from '../../apiserver/registry/catalog.ts';
 import { objectPath, parseObjectPath, toKey } from '../../apiserver/store/keys.ts';
 import type { Kind } from '../../kube-client/kinds.ts';
+import { storagePathOf } from '../recording/storage-path.ts';
 import { type Change, type KeyRange, keysUnder, type LastSpan, type PastValue } from '../span.ts';
 import { type ClusterObjects, FORBIDDEN, type Served } from './cluster-objects.ts';
 
 export interface ClusterSpanParts {
   readonly last: LastSpan;
   readonly cluster: ClusterObjects;
-  readonly catalog: Catalog;
   /** The prefix of the archive's keys. */
   readonly prefix: string;
   /** If not empty, the changes of the whole store are sought only in this namespace. */
@@ -15,10 +14,6 @@ export interface ClusterSpanParts {
   /** Returns the UID of an archived object, if it can be read. */
   uidOf(kind: Kind, value: PastValue): string | undefined;
 }
-
-/** Returns the path below which an archive has the objects of a resource. */
-export const storagePathOf = (catalog: Catalog, { group, plural }: Kind): string =>
-  catalog.versionsOf(group, plural)[0]?.storagePath ?? (group === '' ? plural : `${group}/${plural}`);
 
 /**
  * The last span of an archive, continued to a cluster's present by two revisions. The first deletes the objects that
@@ -36,13 +31,13 @@ export class ClusterSpan implements LastSpan {
   readonly #kinds: ReadonlyMap<string, Kind>;
 
   constructor(parts: ClusterSpanParts) {
-    const { last, cluster, catalog } = parts;
+    const { last, cluster } = parts;
     this.#parts = parts;
     this.from = last.from;
     this.to = last.to + 2;
     this.toMs = last.toMs;
     this.all = last.all;
-    this.#kinds = new Map(cluster.kinds.map((kind) => [storagePathOf(catalog, kind), kind]));
+    this.#kinds = new Map(cluster.kinds.map((kind) => [storagePathOf(kind), kind]));
   }
 
   timeOf(revision: number): number | undefined {

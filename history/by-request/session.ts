@@ -15,13 +15,14 @@ import { isKind, type Named, type ObjectDecoder } from '../objects.ts';
 import { allowedOf, isSet, momentOf } from '../parameters.ts';
 import type { PastQuery } from '../query.ts';
 import { type Noted, withNotes } from '../read.ts';
+import { storagePathOf } from '../recording/storage-path.ts';
 import { type RevertPlan, resourceText, type UndeleteReport } from '../reports.ts';
 import { planRevert, type RevertRequest, revertRequestOf } from '../revert/plan.ts';
 import { keysUnder, type PastValue, type Point } from '../span.ts';
 import { type UndeleteParts, undelete, undeleteAll } from '../undelete/undelete.ts';
 import { ArrivalOrder } from './arrival-order.ts';
 import { ClusterObjects } from './cluster-objects.ts';
-import { ClusterSpan, storagePathOf } from './cluster-span.ts';
+import { ClusterSpan } from './cluster-span.ts';
 import { REQUEST_LIMITS } from './limits.ts';
 import { stepOfUnrecorded } from './omissions.ts';
 import { rootsOfCluster } from './provider.ts';
@@ -195,11 +196,11 @@ export class RequestSession {
 
   /** Returns the served resources of which a point has objects that cannot be planned, as those of aggregated APIs. */
   async #unknownKinds({ query, cluster, namespace }: Call, point: Point): Promise<readonly string[]> {
-    const { catalog, prefix } = this.#reader;
+    const { prefix } = this.#reader;
     const known = new Set((await query.objects.resources(point)).map(({ storagePath }) => storagePath));
     const found: string[] = [];
     for (const kind of cluster.kinds) {
-      const path = storagePathOf(catalog, kind);
+      const path = storagePathOf(kind);
       const range = keysUnder(`${prefix}/${path}/${namespace && `${toKey(namespace)}/`}`);
       if (!known.has(path) && (await firstOf(point.span.read(range, point.revision)))) found.push(kind.resource);
     }
@@ -219,7 +220,7 @@ export class RequestSession {
         return undefined;
       }
     };
-    const live = new ClusterSpan({ last, cluster, catalog, prefix, namespace, uidOf });
+    const live = new ClusterSpan({ last, cluster, prefix, namespace, uidOf });
     const decode: ObjectDecoder = async (place, plain) => {
       // A recording has the objects as they were served, with any fields that this release does not know.
       const decoded = isRecording ? { object: parse(plain), unknown: [] } : decodeUnconverted(place.definition, plain);

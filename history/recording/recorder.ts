@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { CRD_STORAGE_PATH } from '../../apiserver/api/apiextensions/custom-resource-definition.ts';
-import { builtInResources } from '../../apiserver/store-check/stored-resources.ts';
 import { firstOf } from '../../backup/archive.ts';
 import { OutOfStep } from '../../backup/mirror.ts';
 import type { SourceHealth } from '../../backup/source-health.ts';
@@ -17,6 +16,7 @@ import { ALL, OBJECTS_PREFIX, POSITIONS_PREFIX, type Position, RECORDING_KEY, ty
 import { RECORDING_LIMITS } from './limits.ts';
 import { isOmitted, wholeGroup } from './omissions.ts';
 import { isEarlier, positionWrite, ResourceRecorder } from './resource-recorder.ts';
+import { storagePathOf } from './storage-path.ts';
 
 export interface RecorderOptions {
   readonly cluster: RecordedCluster;
@@ -230,7 +230,7 @@ export class Recorder {
   #start(kind: Kind): void {
     const { cluster, copy, clock, recording, isReplacing } = this.#options;
     const { resource } = kind;
-    const position = this.#known.get(resource) ?? { prefix: prefixOf(kind), version: '' };
+    const position = this.#known.get(resource) ?? { prefix: `${OBJECTS_PREFIX}/${storagePathOf(kind)}/`, version: '' };
     if (!this.#known.has(resource)) copy.commit([positionWrite(resource, position)]);
     this.#known.set(resource, position);
     const recorder = new ResourceRecorder(kind, position, {
@@ -300,11 +300,4 @@ export class Recorder {
     for (const { recorder } of this.#running.values()) copy.commit(recorder.savePosition());
     await copy.settled();
   }
-}
-
-/** Returns the prefix of a resource's keys in a store of Keelson, or where it would store a custom resource. */
-function prefixOf({ group, plural }: Kind): string {
-  const [builtIn] =
-    [...builtInResources().values()].find(([one]) => one.group === group && one.plural === plural) ?? [];
-  return `${OBJECTS_PREFIX}/${builtIn?.storagePath ?? (group === '' ? plural : `${group}/${plural}`)}/`;
 }
