@@ -65,7 +65,7 @@ const SURROGATES =
 
 /** Go decodes a lone surrogate as U+FFFD. */
 const withoutLoneSurrogates = (text: string): string =>
-  /\\ud[89a-f]/i.test(text)
+  text.includes('\\u') && /\\ud[89a-f]/i.test(text)
     ? text.replace(SURROGATES, (all, lone?: string) => (lone ? '\\ufffd'.repeat(lone.length / 6) : all))
     : text;
 

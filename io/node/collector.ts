@@ -4,6 +4,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 const LEAST_GROWTH_BYTES = 64 * 1024 * 1024;
 /** Maximum growth between full collections, in percent of the heap. */
 const MAX_GROWTH = 400;
+const GROWTH_STEP = 25;
 const SAMPLE_MS = 1000;
 const SAMPLES = 10;
 
@@ -49,8 +50,8 @@ function letHeapGrow(): void {
 
 /** Returns the growth percentage, in coarse steps so that it rarely changes. 0 leaves a large heap to V8's default. */
 export function growthFor(heap: number): number {
-  const growth = Math.min(MAX_GROWTH, 100 * Math.floor(LEAST_GROWTH_BYTES / heap));
-  return growth < 100 ? 0 : growth;
+  if (heap > LEAST_GROWTH_BYTES) return 0;
+  return Math.min(MAX_GROWTH, GROWTH_STEP * Math.ceil((100 * LEAST_GROWTH_BYTES) / heap / GROWTH_STEP));
 }
 
 /** Returns the heap size without the young generation, which is collected separately. */

@@ -1,6 +1,6 @@
 import { isObject, type Json, type JsonObject } from '../../scheme/json.ts';
 import { findProperty } from '../../scheme/json-bytes.ts';
-import { metadataStart, metadataWithoutManagers } from '../../store/served-bytes.ts';
+import { metadataSpan, metadataStart, metadataWithoutManagers } from '../../store/served-bytes.ts';
 
 /** One entry of metadata.ownerReferences. */
 export interface OwnerReference {
@@ -31,11 +31,14 @@ const NONE: readonly never[] = [];
 /** The ends of `ownerReferences`, `deletionTimestamp` and `finalizers`: a search is fast if its first byte is rare. */
 const OWNERS = Buffer.from('References":[');
 const DELETION = ['letionTimestamp":"', 'zers":['].map((text) => Buffer.from(text));
+/** In a larger object, finding the end of the metadata takes less time than searching the rest. */
+const MAX_SEARCHED_BYTES = 32 * 1024;
 
 /** Reads the metadata of an object in its served form. Of most objects, only the owner references are decoded. */
 export function ownershipOf(served: Buffer): Ownership {
-  if (!DELETION.some((field) => served.includes(field)))
-    return { uid: servedUid(served), owners: servedOwners(served), deletion: undefined, finalizers: NONE };
+  const head = served.length > MAX_SEARCHED_BYTES ? served.subarray(0, metadataSpan(served).end) : served;
+  if (!DELETION.some((field) => head.includes(field)))
+    return { uid: servedUid(head), owners: servedOwners(head), deletion: undefined, finalizers: NONE };
   const metadata = JSON.parse(metadataWithoutManagers(served)) as JsonObject;
   const finalizers = textsOf(metadata['finalizers']);
   return {

@@ -51,8 +51,10 @@ export function aesGcm(secret: Buffer): ValueTransformer {
       const decipher = createDecipheriv(cipher, secret, stored.subarray(0, GCM_NONCE));
       const end = stored.length - GCM_TAG;
       decipher.setAAD(Buffer.from(key, 'latin1')).setAuthTag(stored.subarray(end));
-      const parts = opened(() => [decipher.update(stored.subarray(GCM_NONCE, end)), decipher.final()], failed);
-      return { value: Buffer.concat(parts), isStale: false };
+      // GCM has no padding, so `final` only verifies the tag.
+      const value = decipher.update(stored.subarray(GCM_NONCE, end));
+      opened(() => decipher.final(), failed);
+      return { value, isStale: false };
     },
     toStorage: (value, key) => {
       const nonce = randomBytes(GCM_NONCE);

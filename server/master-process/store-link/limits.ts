@@ -10,7 +10,7 @@ export const LINK_LIMITS = {
   promptWrites: 4,
   gatherMs: 5,
   /** Each end frees its short-lived buffers after this much traffic. */
-  collectedBytes: 4 * 1024 * 1024,
+  collectedBytes: 2 * 1024 * 1024,
   /** The member's own timeouts are shorter, so a call reaches this one only if the member's process is frozen. */
   callMs: 60_000,
 } as const;

@@ -17,9 +17,15 @@ const FIELDS: [string, Json][] = [
 test("ownership is read from an object's own metadata, in any order, and not from a template in it", () => {
   const fields = fc.shuffledSubarray(FIELDS).map(Object.fromEntries);
   fc.assert(
-    fc.property(fields, fields, (own, nested) => {
+    fc.property(fields, fields, fc.constantFrom('', 'x'.repeat(40_000)), (own, nested, cargo) => {
       const metadata = { ...own, uid: 'own', resourceVersion: '1' };
-      const served = encodeServed({ kind: 'Boat', apiVersion: 'acme.io/v1', metadata, template: { metadata: nested } });
+      const served = encodeServed({
+        kind: 'Boat',
+        apiVersion: 'acme.io/v1',
+        metadata,
+        cargo,
+        template: { metadata: nested },
+      });
       assert.deepEqual(ownershipOf(served), {
         uid: 'own',
         owners: own.ownerReferences ? [{ ...OWNER, blocks: false }] : [],
