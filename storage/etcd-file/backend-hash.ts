@@ -1,5 +1,5 @@
 import { utf8Text } from '../../base/bytes.ts';
-import { crc32c } from '../../base/crc32c.ts';
+import { Crc32cStream } from '../../base/crc32c-stream.ts';
 import type { ViewReader } from '../backend/backend.ts';
 import type { BoltBucket } from './bolt-writer.ts';
 import { ETCD_META } from './buckets.ts';
@@ -20,14 +20,17 @@ export const BACKEND_HASH_READER: ViewReader<undefined, undefined, number> = {
  * Source: etcd's Hash call, server/storage/backend/backend.go.
  */
 export async function backendHash(buckets: readonly Pick<BoltBucket, 'name' | 'rows'>[]): Promise<number> {
-  let hash = 0;
+  const hash = new Crc32cStream();
   for (const { name, rows } of buckets) {
     const isMeta = utf8Text(name) === 'meta';
-    hash = crc32c(name, hash);
+    hash.add(name);
     for await (const batch of rows()) {
-      for (const { key, value } of batch)
-        if (!isMeta || !NOT_STATE.has(utf8Text(key))) hash = crc32c(value, crc32c(key, hash));
+      for (const { key, value } of batch) {
+        if (isMeta && NOT_STATE.has(utf8Text(key))) continue;
+        hash.add(key);
+        hash.add(value);
+      }
     }
   }
-  return hash;
+  return hash.value();
 }

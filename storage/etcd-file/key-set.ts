@@ -1,5 +1,3 @@
-import { hash } from 'node:crypto';
-
 const FIRST_SLOTS = 1 << 12;
 
 /**
@@ -9,7 +7,7 @@ const FIRST_SLOTS = 1 << 12;
  */
 export class KeySet {
   /** Two words per slot: a non-zero fingerprint whose lowest bit records whether the key exists. */
-  #slots = new Uint32Array(2 * FIRST_SLOTS);
+  #slots = new Int32Array(2 * FIRST_SLOTS);
   #used = 0;
   #live = 0;
 
@@ -26,9 +24,8 @@ export class KeySet {
   }
 
   #set(key: Uint8Array, exists: 0 | 1): void {
-    const digest = hash('sha1', key); // Hexadecimal text costs less than a buffer.
-    const high = Number.parseInt(digest.slice(0, 8), 16) || 1;
-    const low = Number.parseInt(digest.slice(8, 16), 16) & ~1;
+    const high = hashOf(key, 0x9e3779b1) || 1;
+    const low = hashOf(key, 0x85ebca6b) & ~1;
     const at = this.#find(high, low);
     const before = (this.#slots[at + 1] ?? 0) & 1;
     if (this.#slots[at] === 0) this.#used++;
@@ -40,19 +37,19 @@ export class KeySet {
 
   /** Returns the slot of the fingerprint, or the free slot where it belongs. */
   #find(high: number, low: number): number {
-    const slots = this.#slots.length / 2;
-    let slot = high % slots;
+    const mask = this.#slots.length / 2 - 1;
+    let slot = high & mask;
     for (;;) {
       const at = 2 * slot;
       if (this.#slots[at] === 0) return at;
       if (this.#slots[at] === high && ((this.#slots[at + 1] ?? 0) & ~1) === low) return at;
-      slot = (slot + 1) % slots;
+      slot = (slot + 1) & mask;
     }
   }
 
   #grow(): void {
     const former = this.#slots;
-    this.#slots = new Uint32Array(2 * former.length);
+    this.#slots = new Int32Array(2 * former.length);
     for (let i = 0; i < former.length; i += 2) {
       const high = former[i] ?? 0;
       const low = former[i + 1] ?? 0;
@@ -62,4 +59,14 @@ export class KeySet {
       this.#slots[at + 1] = low;
     }
   }
+}
+
+/** Returns a hash of 32 bits. Different odd multipliers give independent hashes. */
+function hashOf(key: Uint8Array, multiplier: number): number {
+  let hash = key.length;
+  for (let i = 0; i < key.length; i++) {
+    hash = Math.imul(hash ^ (key[i] as number), multiplier);
+    hash ^= hash >>> 15;
+  }
+  return hash;
 }

@@ -1,5 +1,5 @@
 import { bytesOf, utf8Text } from '../../base/bytes.ts';
-import { crc32c } from '../../base/crc32c.ts';
+import { Crc32cStream } from '../../base/crc32c-stream.ts';
 import type { DiskFile } from '../../io/interfaces.ts';
 import { parseKeyValue } from '../mvcc/key-value.ts';
 import { BoltReader } from './bolt-reader.ts';
@@ -34,14 +34,15 @@ export async function etcdFileStatus(file: DiskFile): Promise<EtcdFileStatus> {
   const { sizeBytes } = databaseBytes(await file.size());
   const reader = await BoltReader.open(file, sizeBytes, { audit: true });
   const keys = new KeySet();
-  let hash = 0;
+  const hash = new Crc32cStream();
   let revision = 0;
   let version = '';
   for (const bucket of reader.bucketNames) {
-    hash = crc32c(bytesOf(bucket), hash);
+    hash.add(bytesOf(bucket));
     for await (const rows of reader.rows(bucket)) {
       for (const row of rows) {
-        hash = crc32c(row.value, crc32c(row.key, hash));
+        hash.add(row.key);
+        hash.add(row.value);
         if (bucket === 'key') revision = count(keys, row);
         if (bucket === 'meta' && utf8Text(row.key) === ETCD_META.storageVersion) version = utf8Text(row.value);
       }
@@ -49,7 +50,7 @@ export async function etcdFileStatus(file: DiskFile): Promise<EtcdFileStatus> {
   }
   reader.assertAudited();
   if (hasDigest && !isEqual) throw new EtcdFileError('DIGEST', 'its SHA-256 is not the one that it ends with');
-  return { hash, revision, totalKey: keys.size, totalSize: reader.sizeBytes, version };
+  return { hash: hash.value(), revision, totalKey: keys.size, totalSize: reader.sizeBytes, version };
 }
 
 /** Records a row in `keys` and returns its revision. */

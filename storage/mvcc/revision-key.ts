@@ -27,16 +27,10 @@ export function decodeRevisionKey(
 /** Converts a row key to etcd's form: main, '_', sub, and 't' for a tombstone. */
 export function etcdRevisionKey(key: Uint8Array): Uint8Array {
   const longer = allocateBytes(key.length + 1);
-  writeEtcdRevisionKey(longer, 0, key);
+  for (let i = 0; i < 8; i++) longer[i] = key[i] as number;
+  longer[8] = SEPARATOR;
+  for (let i = 8; i < key.length; i++) longer[i + 1] = key[i] as number;
   return longer;
-}
-
-/** Writes `etcdRevisionKey(key)` at `offset`, and returns the offset after it. */
-export function writeEtcdRevisionKey(target: Uint8Array, offset: number, key: Uint8Array): number {
-  for (let i = 0; i < 8; i++) target[offset + i] = key[i] as number;
-  target[offset + 8] = SEPARATOR;
-  for (let i = 8; i < key.length; i++) target[offset + i + 1] = key[i] as number;
-  return offset + key.length + 1;
 }
 
 export function writeUint64(target: Uint8Array, offset: number, value: number): void {

@@ -1,7 +1,7 @@
-import { allocateBytes, byteStringAt, EMPTY_BYTES, utf8Bytes } from '../../base/bytes.ts';
-import { crc32c } from '../../base/crc32c.ts';
+import { byteStringAt, utf8Bytes } from '../../base/bytes.ts';
+import { Crc32cStream } from '../../base/crc32c-stream.ts';
 import { parseKeyValue } from './key-value.ts';
-import { decodeRevisionKey, writeEtcdRevisionKey } from './revision-key.ts';
+import { decodeRevisionKey, etcdRevisionKey } from './revision-key.ts';
 
 /** The name of etcd's revision bucket, which starts the hash. */
 const BUCKET = utf8Bytes('key');
@@ -27,13 +27,16 @@ type Rows = readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
  * Source: etcd server/storage/mvcc/hash.go.
  */
 export class RowHash {
-  value = crc32c(BUCKET);
   readonly #bounds: HashBounds;
-  /** The buffer in which the rows of a piece are joined, because one long input is hashed faster than many short ones. */
-  #joined = EMPTY_BYTES;
+  readonly #hash = new Crc32cStream();
 
   constructor(bounds: HashBounds) {
     this.#bounds = bounds;
+    this.#hash.add(BUCKET);
+  }
+
+  get value(): number {
+    return this.#hash.value();
   }
 
   /** Returns the rows that count only if the index has kept them (`HashKv.kept`). */
@@ -54,20 +57,13 @@ export class RowHash {
   /** Takes the next rows of the `revision` keyspace, in order. `kept` has one element for each of their compacted rows. */
   add(rows: Rows, kept: readonly boolean[]): void {
     const { revision, compactedAt } = this.#bounds;
-    let sizeBytes = 0;
-    for (const { key, value } of rows) sizeBytes += key.length + 1 + value.length;
-    if (sizeBytes > this.#joined.length) this.#joined = allocateBytes(2 * sizeBytes);
-    const joined = this.#joined;
-    let end = 0;
     let compacted = 0;
     for (const { key, value } of rows) {
       const at = decodeRevisionKey(key);
       if (at === undefined || (at.main <= compactedAt && !kept[compacted++])) continue;
       if (at.main > revision || (at.tombstone && at.main === compactedAt)) continue;
-      end = writeEtcdRevisionKey(joined, end, key);
-      joined.set(value, end);
-      end += value.length;
+      this.#hash.add(etcdRevisionKey(key));
+      this.#hash.add(value);
     }
-    this.value = crc32c(joined.subarray(0, end), this.value);
   }
 }

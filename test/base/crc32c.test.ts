@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
+import { Crc32cStream } from '../../base/crc32c-stream.ts';
 
 const rows: readonly { readonly name: string; readonly bytes: Uint8Array; readonly crc: number }[] = [
   { name: 'nothing', bytes: new Uint8Array(0), crc: 0 },
@@ -29,3 +30,14 @@ for (const sizeBytes of [2003, 16_384, 16_384 + 1672, 16_384 + 1680, 100_003]) {
     assert.equal(crc32c(bytes, 0xfedc_ba98), chained);
   });
 }
+
+test('a stream of inputs of any size has the checksum of all their bytes, at every point', () => {
+  const stream = new Crc32cStream();
+  let expected = 0;
+  for (const length of [0, 17, 500, 131_072 - 517, 1, 131_072, 131_073, 70_000, 70_000, 3]) {
+    const bytes = Uint8Array.from({ length }, (_, i) => i * length + (i >> 8));
+    stream.add(bytes);
+    expected = crc32c(bytes, expected);
+    if (length % 3 === 0) assert.equal(stream.value(), expected, `after ${length} bytes`);
+  }
+});
