@@ -3,7 +3,7 @@
 name: keelson
 
 x-member: &member
-  image: localhost/keelson:0.7.0
+  image: localhost/keelson:0.8.0
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]
