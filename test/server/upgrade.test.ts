@@ -168,8 +168,8 @@ test('going back names what users have set, and removes only what they have not'
   await put('CSIDriver', 'disks', { spec: {} });
   const notes = [
     'note: clustertrustbundles.certificates.k8s.io (1): it belongs to the API servers, and is deleted',
-    'note: csidrivers.storage.k8s.io (1): a default or a status is removed: spec.preventPodSchedulingIfMissing',
-    'note: nodes (1): a default or a status is removed: status.nodeInfo.runningInUserNamespace',
+    'note: csidrivers.storage.k8s.io (1): default or status fields are removed: spec.preventPodSchedulingIfMissing',
+    'note: nodes (1): default or status fields are removed: status.nodeInfo.runningInUserNamespace',
   ];
   assert.deepEqual(linesOf(await upgrade('1.36')), [
     'blocked',
@@ -177,7 +177,7 @@ test('going back names what users have set, and removes only what they have not'
     'blocker: horizontalpodautoscalers.autoscaling default/idle: Kubernetes 1.36 does not support spec.minReplicas',
     `blocker: statefulsets.apps default/fast: Kubernetes 1.36 does not support ${MAX_UNAVAILABLE}`,
     ...notes,
-    `note: statefulsets.apps (1): a default or a status is removed: ${MAX_UNAVAILABLE}`,
+    `note: statefulsets.apps (1): default or status fields are removed: ${MAX_UNAVAILABLE}`,
   ]);
   await put('StatefulSet', 'fast', statefulSet({}));
   await put('HorizontalPodAutoscaler', 'idle', { spec: { maxReplicas: 2, metrics } });

@@ -68,9 +68,9 @@ function awaitedIn(self: EmptyMachine, round: Round): string | undefined {
     return first === i ? [] : `${each.url} (it is the same machine as ${self.urls[first]})`;
   });
   if (obstacles.length > 0)
-    return `${obstacles.join(', ')}; this machine starts when one of --join is a master with a quorum, or all are blank`;
+    return `${obstacles.join(', ')}; this machine starts when a machine in --join is a master with a quorum, or none has data`;
   // A single URL may be that of a balancer, which leads here while the masters are down.
-  if (round.length === 1) return `a master at ${self.urls[0]}, which is blank; start a sole master with --init`;
+  if (round.length === 1) return `a master at ${self.urls[0]}, which has no data; start a sole master with --init`;
   return instances[0] === self.instance ? undefined : `${self.urls[0]} to create the cluster`;
 }
 

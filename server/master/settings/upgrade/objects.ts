@@ -134,7 +134,7 @@ function listFields(fields: readonly string[]): string {
 function describeLeftover(loss: Loss): string {
   if (loss.type === 'published') return 'it belongs to the API servers, and is deleted';
   const fields = new Set(loss.fields.map((field) => field.replace(/\[\d+\]/g, '[]')));
-  return `a default or a status is removed: ${listFields([...fields])}`;
+  return `default or status fields are removed: ${listFields([...fields])}`;
 }
 
 /** Returns one note for each group of similar leftovers. */
