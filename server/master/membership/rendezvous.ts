@@ -46,7 +46,7 @@ const FAILURES: Readonly<Record<number, ObservedMachine>> = {
     reason:
       'it rejects the token, which is wrong, was deleted, or is older than its CA; run keelson token create there',
   },
-  409: { type: 'unknown', reason: 'it is blank, and has another token' },
+  409: { type: 'unknown', reason: 'it has no data, and has another token' },
   429: { type: 'unknown', reason: 'it is busy' },
   503: { type: 'unknown', reason: NO_QUORUM },
 };
