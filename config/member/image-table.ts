@@ -136,7 +136,7 @@ export const IMAGE_PATHS: readonly ImageRow[] = [
   {
     names: BITNAMI.volumes,
     fate: 'takes effect',
-    text: `With a volume at one of them, a new store is in ${BITNAMI.dataDir}.`,
+    text: `If one of them is a volume, a member without data creates its store in ${BITNAMI.dataDir}.`,
   },
   {
     names: [ETCD_WORKING_DIR, '/', BITNAMI.workingDir],

@@ -58,7 +58,7 @@ export const NEGATIVE_WATCH: Difference = {
   area: 'Watch',
   etcd: '3.5 creates a watcher from a negative revision, and cancels it a moment later if the store has ever been compacted.',
   keelson:
-    'Created and canceled in one response with watch id -1 and the reason `etcdserver: mvcc: required revision has been compacted`.',
+    'Always rejects a negative revision, with one response that has both `created` and `canceled`, the watch id -1 and the reason `etcdserver: mvcc: required revision has been compacted`.',
   why: 'etcd 3.6 and later do the same.',
   ours: (theirs) => {
     const [created] = theirs.messages as readonly { readonly header: object }[];
@@ -145,8 +145,8 @@ export const HASH_REVISION: Difference = {
 export const STORED_HASH: Difference = {
   id: 'stored-hash',
   area: 'Maintenance',
-  etcd: '3.5 answers a HashKV of revision 0 or less with the hash that it stored at its first compaction.',
-  keelson: 'Revision 0 means the newest revision. The hash of a negative revision covers no keys.',
+  etcd: 'For a HashKV of revision 0 or less, 3.5 can return an outdated hash, which it stored at its first compaction.',
+  keelson: 'Hashes the newest revision for 0, and an empty set of keys for a negative revision.',
   why: 'etcd 3.6 and later do the same.',
   ours: (_theirs, is) => is,
 };
@@ -154,9 +154,9 @@ export const STORED_HASH: Difference = {
 export const FILE_HASH: Difference = {
   id: 'file-hash',
   area: 'Maintenance',
-  etcd: 'Hash covers the whole database, including the member list and the storage version.',
+  etcd: 'The call `Hash` covers the whole database, including the member list and the storage version.',
   keelson:
-    'Hash covers the same data. A Keelson cluster has its own member list, so its hash differs from that of an etcd with the same keys.',
+    'Returns a different hash than an etcd with the same keys, because the two clusters have different member lists.',
   why: 'The two clusters in the comparison have different members, and the hash includes them.',
   ours: (theirs, is) => but(theirs, () => ({ hash: (is.messages[0] as Fields | undefined)?.['hash'] })),
 };

@@ -10,9 +10,9 @@ This page is generated (\`KEELSON_REWRITE=1 npm test -- rpc/differences\`); do n
 
 ## Responses
 
-Most differences concern invalid requests. Where etcd 3.5 differs from later releases, Keelson follows the later ones,
-also in authentication and the JSON gateway. The table comes from
-[a comparison with etcd 3.5.16](../../contributing/differences.md#from-etcd).
+Most differences concern invalid requests. Where etcd 3.5 differs from later releases, Keelson follows the later ones.
+The table comes from [a comparison with etcd 3.5.16](../../contributing/differences.md#from-etcd). It omits
+authentication and the JSON gateway.
 
 | area | etcd | Keelson |
 |---|---|---|
