@@ -17,8 +17,9 @@ function formatLimit({ sections }: Headline): string {
   const cores = rankSamples(coreSamples(sections['sustained']?.samples)).map(ratioOf);
   const limit = `${LIMIT}, whereas kube-apiserver uses every core.`;
   if (cores.length === 0) return limit;
-  return `${limit} To write as fast as one Keelson
-  master, Kubernetes needs an estimated [${rangeText(cores)} cores](${RESULTS}#cores-that-match-one-master),
+  return `${limit} Kubernetes therefore writes
+  faster on a large machine. To match one Keelson master,
+  Kubernetes needs an estimated [${rangeText(cores)} cores](${RESULTS}#cores-that-match-one-master),
   depending on the load and on the number of [API-server processes](docs/operating/sizing.md#api-server-processes).`;
 }
 

@@ -90,7 +90,7 @@ async function addPod(machine: Machine): Promise<string> {
 
 /** Gives the balancer and kube-proxy on the node new credentials. */
 async function issueNodeKubeconfigs(): Promise<void> {
-  await reader.follow('reference/without-setup.md#Learning new masters', { only: /^keelson/ });
+  await reader.follow('reference/without-setup.md#Let a balancer discover new masters', { only: /^keelson/ });
   const proxy = await output(first.keelson('kubeconfig', '--user=system:kube-proxy', `--server=${BALANCER}`));
   await output(node.shell('cat > /run/new; mv /run/new /etc/kubernetes/kube-proxy.conf', proxy));
 }
@@ -169,7 +169,7 @@ test("the store accepts its own client's certificate, and not the administrator'
 
 test('a node joins with the printed command, through a balancer that learns the masters', async () => {
   node = await startTrialNode(network, folder);
-  await reader.follow('reference/without-setup.md#Learning new masters');
+  await reader.follow('reference/without-setup.md#Let a balancer discover new masters');
   await issueNodeKubeconfigs();
   const flags = [
     `--listen=${new URL(BALANCER).host}`,
