@@ -69,7 +69,7 @@ const REVOKE_FLAGS = {
     type: 'list',
     value: 'NAME',
     separator: '\n',
-    help: 'revoke all certificates that this user was issued until now; repeatable',
+    help: 'revoke all certificates that this user has received so far; repeatable',
   },
   unlisted: { type: 'switch', help: 'with --user: accept a name of which the cluster knows no certificate' },
   before: { type: 'text', value: 'TIME', help: 'with --user: spare those issued after this time, such as "10m ago"' },

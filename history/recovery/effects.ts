@@ -119,7 +119,7 @@ const EFFECTS = {
   'custom-changed': {
     topic: 'operators',
     text: 'lose a later change',
-    advice: 'Their operators will undo it. To prevent that, stop an operator until you have repeated the change',
+    advice: 'Their operators will apply the earlier spec. Stop an operator until you have repeated the change',
   },
   'node-forgotten': {
     topic: 'nodes',

@@ -102,7 +102,7 @@ export async function revoke(machine: MasterMachine, target: Target, print: (lin
   );
   for (const { serial, user } of certificates) print(`revoked ${serial} of ${JSON.stringify(user)}`);
   for (const { user, untilMs } of ofUsers)
-    print(`revoked all certificates that ${JSON.stringify(user)} was issued until ${new Date(untilMs).toISOString()}`);
+    print(`revoked all certificates of ${JSON.stringify(user)} issued up to ${new Date(untilMs).toISOString()}`);
   for (const line of describeSpared(known, revocations)) print(line);
   await withRolloutIo(
     machine,
