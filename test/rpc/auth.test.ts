@@ -227,6 +227,33 @@ test('health checks require no authentication, but the JSON gateway does', TIMEO
   assert.equal((await post('/v3/kv/range', range, { Authorization: String(json['token']) })).json['count'], '1');
 });
 
+test('a range_end that is present but empty names a single key', TIMEOUT, async () => {
+  await cluster.client('m1').put({ ...EMPTY_PUT_REQUEST, key: 'z-secret' });
+  const url = (await serve()).urls[0] ?? '';
+  const post = async (path: string, body: unknown, headers = {}): Promise<Record<string, unknown>> => {
+    const response = await fetch(url + path, { method: 'POST', body: JSON.stringify(body), headers });
+    return (await response.json()) as Record<string, unknown>;
+  };
+  const { token } = await post('/v3/auth/authenticate', { name: 'alice', password: PASSWORDS.alice });
+  const found = await post('/v3/kv/range', { key: btoa('a1'), range_end: '' }, { Authorization: String(token) });
+  assert.equal(found['count'], '1');
+
+  const session = connect(url);
+  session.on('error', () => undefined);
+  opened.push(() => session.destroy());
+  const call = session.request({
+    ':method': 'POST',
+    ':path': KVService.Range.path,
+    'content-type': 'application/grpc',
+    te: 'trailers',
+    token: String(token),
+  });
+  // Encoders omit an empty field, so append field 2 with a length of zero.
+  call.end(framed(Uint8Array.of(...KVService.Range.encodeRequest(a1), 0x12, 0)));
+  const message = Buffer.concat(await call.toArray()).subarray(5);
+  assert.equal(KVService.Range.decodeResponse(message).count, 1);
+});
+
 suite('certificates', { skip: NO_OPENSSL }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let identity: { readonly cert: Buffer; readonly key: Buffer };
