@@ -144,6 +144,21 @@ test('a pool with a negative or overdrawn counter gets no further partitions', (
   assert.deepEqual(outcomes, ['d1', 'unfit', 'unfit']);
 });
 
+test('pools of two drivers with the same name have separate counters', () => {
+  const part = { consumesCounters: [{ counterSet: 's', counters: { x: { value: '1' } } }] };
+  const pool = { name: 'p', generation: 1, resourceSliceCount: 1 };
+  const sliceOf = (driver: string, value: string) =>
+    slice(driver, [part], { driver, pool, sharedCounters: [{ name: 's', counters: { x: { value } } }] });
+  for (const [value, request, expected] of [
+    ['1', { count: 2 }, 'd0 d0'],
+    ['1', ALL, 'd0 d0'],
+    ['0', { count: 2 }, 'unfit'],
+  ] as const) {
+    const slices = [sliceOf(DRIVER, '1'), sliceOf('z.example.com', value)];
+    assert.equal(devicesOf({ ...asking([], [request]), slices }), expected);
+  }
+});
+
 test('an allocation has each node requirement once, and from 1.37 no list of all requests', () => {
   const term = (operator: string) => ({ matchExpressions: [{ key: 'rack', operator }], matchFields: [] });
   const devices = [[term('DoesNotExist')], [term('Exists'), term('DoesNotExist')]].map((nodeSelectorTerms) => ({
