@@ -46,7 +46,8 @@ export function choosePanels({ sections }: Headline): readonly Panel[] {
     if (row !== undefined) labels.set(row, row.name.replace(pattern, label));
   }
   const [weakest] = ranked;
-  if (weakest && !labels.has(weakest)) labels.set(weakest, `${SECTIONS[weakest.key]?.title}, ${weakest.name.replace(': ', ', ')}`);
+  if (weakest && !labels.has(weakest))
+    labels.set(weakest, `${SECTIONS[weakest.key]?.title}, ${weakest.name.replace(': ', ', ')}`);
   return [...labels].map(([row, label]) => ({
     label,
     note: `${row.unit === '/s' ? 'more' : 'less'} is better${row === weakest ? "; Keelson's weakest result" : ''}`,

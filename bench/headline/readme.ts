@@ -29,7 +29,8 @@ function formatPerformance(results: Headline): string {
   const backupCost = rankSamples(sections['backup']?.samples ?? [])
     .filter(({ unit }) => unit === '/s')
     .map(
-      (puts) => `Continuous backup lowers the store's highest write rate by ${Math.round(100 - 100 * ratioOf(puts))} %.`,
+      (puts) =>
+        `Continuous backup lowers the store's highest write rate by ${Math.round(100 - 100 * ratioOf(puts))} %.`,
     );
   const source = `The figures come from [one run](${RESULTS}) beside ${versions.replace(', ', ' and ')}, on ${cores} cores with Node ${node}. Between runs, the ratios can differ by [a factor of two or more](contributing/benchmarks.md).`;
   return [
