@@ -45,7 +45,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
   {
     names: [`${BITNAMI.prefix}*`],
     fate: 'takes effect',
-    text: 'Sets the key of the configuration file with that name. An unknown key is rejected.',
+    text: 'For example, ETCD_CFG_LOG_LEVEL sets the option log-level. An unknown option is rejected.',
   },
   {
     names: FROM_FILES.map((name) => `${name}_FILE`),
@@ -55,7 +55,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
   {
     names: ['ETCD_ROOT_PASSWORD_FILE'],
     fate: 'takes effect',
-    text: 'Enables authentication, also with a configuration file.',
+    text: 'Enables authentication, even if the member uses a configuration file.',
   },
   { names: ['ETCD_EXTRA_AUTH_FLAGS'], fate: 'takes effect', text: 'Adds flags to the health check.' },
   {
@@ -91,7 +91,7 @@ export const IMAGE_VARIABLES: readonly ImageRow[] = [
       'ETCD_SNAPSHOT_HISTORY_LIMIT',
     ),
     fate: 'harmless',
-    text: "Keelson ignores them. They configure only Bitnami's scripts for snapshots and restores.",
+    text: "They configure only Bitnami's scripts for snapshots and restores.",
   },
   {
     names: [

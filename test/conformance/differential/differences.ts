@@ -118,9 +118,9 @@ type Fields = Readonly<Record<string, unknown>>;
 export const STATUS_FIELDS: Difference = {
   id: 'status-fields',
   area: 'Version',
-  etcd: '3.5.16 reports its own version in Status, but no storage version, quota or downgrade.',
+  etcd: 'In 3.5.16, Status lacks the fields for the storage version, the quota and the state of a downgrade.',
   keelson:
-    'Reports the etcd release that it is compatible with, its storage version and quota, and that no downgrade is active. StatusResponse also has `dataBytes`, the size of the live data, and `dataLimitBytes`, its limit (protobuf fields 1000 and 1001).',
+    'Status has these three fields. Its `version` is the etcd release that Keelson is compatible with. StatusResponse also has `dataBytes`, the size of the live data, and `dataLimitBytes`, its limit (protobuf fields 1000 and 1001).',
   why: 'etcd 3.6 and later have these fields, except 1000 and 1001. API servers need those two to reject growth before the store is full.',
   ours: (theirs, is) =>
     but(theirs, () => ({
@@ -156,7 +156,7 @@ export const FILE_HASH: Difference = {
   area: 'Maintenance',
   etcd: 'The call `Hash` covers the whole database, including the member list and the storage version.',
   keelson:
-    'Returns a different hash than an etcd with the same keys, because the two clusters have different member lists.',
+    'Behaves the same. The row exists only because the two compared clusters have different members, and so different hashes.',
   why: 'The two clusters in the comparison have different members, and the hash includes them.',
   ours: (theirs, is) => but(theirs, () => ({ hash: (is.messages[0] as Fields | undefined)?.['hash'] })),
 };
@@ -220,8 +220,8 @@ export const UPDATED_LEARNER: Difference = {
 export const FUTURE_PROGRESS: Difference = {
   id: 'future-progress',
   area: 'Watch',
-  etcd: '3.5 responds to a request for progress even if a watcher of the stream starts at a future revision.',
-  keelson: 'Responds when the store has reached that revision.',
+  etcd: '3.5 responds to a progress request at once, even if a watcher of the stream starts at a future revision.',
+  keelson: 'Delays the response until the store has reached that revision.',
   why: 'etcd 3.6 and later do the same: no watcher gets a revision before its start revision.',
   ours: (theirs) => ({ ...theirs, messages: theirs.messages.slice(0, 1) }),
 };

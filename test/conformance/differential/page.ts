@@ -22,7 +22,7 @@ const TAIL = `
 These differences are not part of that comparison:
 
 - One watch response can have the events of several revisions, even if the watcher keeps up.
-- An election's campaign fails if its lease ends during the wait. etcd makes that candidate the leader.
+- In the election API, Keelson fails a \`Campaign\` whose lease ends while it waits. In etcd, that call succeeds.
 - A put with \`ignore_value\` fails with \`etcdserver: key not found\` if its transaction has deleted the key. etcd
   exits.
 
