@@ -72,7 +72,7 @@ test('masters share their settings, change them together, and are restored with 
     const { code, stderr } = await third.keelson('server', '--service-account-issuer=https://other.test');
     assert.equal(code, 2);
     assert.match(stderr, /--service-account-issuer differs .* keelson config set/);
-    assert.match((await first.keelson('config', 'set', 'anonymous-auth=false')).stderr, /does not respond/);
+    assert.match((await first.keelson('config', 'set', 'audit-log-maxage=7')).stderr, /does not respond/);
     const diff = await first.keelson('config', 'diff');
     assert.deepEqual([diff.code, diff.stdout], [1, 'No difference was found, but the comparison is incomplete.\n']);
     if (last !== third) await output(first.keelson('cluster', 'remove', third.name));

@@ -43,6 +43,7 @@ const keys = (letters: string, resource?: string): Values => ({ [FILE]: [{ conte
 test('only differences that damage data or lock clients out are harmful', () => {
   const rows: readonly (readonly [cluster: Values, own: Values, harmful?: string])[] = [
     [{}, { 'enable-admission-plugins': 'AlwaysPullImages', 'service-node-port-range': '20000-32767' }],
+    [{}, { 'anonymous-auth': 'false' }],
     [{}, { 'etcd-prefix': '/registry/' }],
     [{}, { 'etcd-prefix': '/other' }, 'etcd-prefix'],
     [{}, { 'etcd-servers-overrides': '/events#https://a:1' }],

@@ -275,6 +275,15 @@ test('a command that another overtakes repeats its checks, and announces only th
   assert.equal(lines.filter((line) => line.includes('interrupt')).length, 2);
 });
 
+test('a command turns anonymous requests off only with --force', async (t) => {
+  const { io } = await startMaster(t, settingsOf('1.36'));
+  const off = { 'anonymous-auth': 'false' };
+  await assert.rejects(changeSettings(io, off), /anonymous-auth: .*anonymous\.conditions.*--force accepts that/);
+  await changeSettings(io, off, { isForced: true });
+  await changeSettings(io, { ...off, 'audit-log-maxage': '7' });
+  await changeSettings(io, { 'anonymous-auth': null });
+});
+
 test('a command does not report the revert of the next change as its own', async (t) => {
   const { io, hooks } = await startMaster(t, settingsOf('1.36'));
   let restarts = 0;

@@ -31,7 +31,7 @@ import { applyChanges, type Changes, type ClusterSettings, differingNames, REMOV
 import { findHarm } from './harm.ts';
 
 export interface ChangeOptions {
-  /** Accepts a change of prefix, stores, ranges or issuer that existing objects or tokens do not survive. */
+  /** Accepts a harmful change, unless it makes stored objects undecryptable. */
   readonly isForced?: boolean;
   readonly isDryRun?: boolean;
   /** Checks the result. Errors: UsageError. */
@@ -74,7 +74,8 @@ async function tryChange(
   };
   await options.validate?.(next);
   const lost = (PROVIDER_CONFIG in changes && (await options.checkKeys?.(current, next))) || [];
-  const harm = findHarm(options.isForced ? withEncryptionOf(current, next) : current, next.values, { lost });
+  const before = options.isForced ? withEncryptionOf(current, next) : current;
+  const harm = findHarm(before, next.values, { lost, isCommand: true });
   if (harm !== undefined)
     throw new UsageError(
       `${harm.name}: ${harm.effect}${harm.name === PROVIDER_CONFIG ? '' : '; --force accepts that'}`,

@@ -6,7 +6,7 @@ import { kmsPrefixOf } from '../../../apiserver/store/encryption/kms.ts';
 import { groupResourceOf } from '../../../apiserver/store/encryption/resource-names.ts';
 import { identity } from '../../../apiserver/store/encryption/transformer.ts';
 import type { TOPICS, Topic } from '../../../config/setting.ts';
-import type { NameIn } from '../../../config/settings.ts';
+import { type NameIn, Settings } from '../../../config/settings.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
 import { type ClusterSettings, textIn, type Values } from '../state/settings/values.ts';
 import { reveal, transformersOf } from './stored-secrets.ts';
@@ -24,19 +24,22 @@ interface Circumstances {
   readonly isAlone?: boolean;
   /** The KMS providers that are given up. Their resources may get any new key at once. */
   readonly lost?: readonly string[];
+  /** The values come from `keelson config`. Only that has `--force`, so a lesser harm stops no start or recovery. */
+  readonly isCommand?: boolean;
 }
 
 /** Returns the first harm of running with `values` in a cluster. */
 export function findHarm(
   cluster: Running,
   values: Values,
-  { isAlone = false, lost = [] }: Circumstances = {},
+  { isAlone = false, lost = [], isCommand = false }: Circumstances = {},
 ): Harm | undefined {
   for (const [name, rule] of Object.entries(RULES)) {
     const before = itemsOf(cluster.values, name);
     if (typeof rule !== 'string' && !rule.isSafe(before, itemsOf(values, name)))
       return { name, effect: `${rule.effect} (the cluster has ${before.join() || 'none'})` };
   }
+  if (isCommand && allowsAnonymous(cluster.values) && !allowsAnonymous(values)) return NO_ANONYMOUS;
   const next = { values, keys: cluster.keys };
   if (encryptionConfigOf(cluster) === encryptionConfigOf(next)) return undefined;
   const resources = [cluster, next].flatMap(resourcesOf).filter((each) => !isWrittenBy(lost, cluster, each));
@@ -49,6 +52,17 @@ export function findHarm(
   if (isAlone || canRead(cluster, next, resources)) return undefined;
   const effect = 'masters without its first key could not read new objects; first add that key in second place';
   return { name: PROVIDER_CONFIG, effect };
+}
+
+const NO_ANONYMOUS: Harm = {
+  name: 'anonymous-auth',
+  effect:
+    'nodes could not join with a token, and balancers without --kubeconfig, such as those of keelson setup, would neither learn of new masters nor see which are ready; instead, list the allowed paths under anonymous.conditions in authentication-config (docs/security/users.md)',
+};
+
+function allowsAnonymous(values: Values): boolean {
+  const text = textIn(values, 'anonymous-auth');
+  return text === '' || Settings.of('master', { 'anonymous-auth': text }).get('anonymous-auth');
 }
 
 type Items = readonly string[];
