@@ -107,7 +107,7 @@ function isOfAnotherCluster({ join }: Request, caPem: string, joinedWith: string
 async function surveyRestore(request: Request, facts: Facts): Promise<ClusterView> {
   const url = request.clusterSettings['backup-url'];
   if (url !== undefined && !(await hasArchive(Settings.of('master', { 'backup-url': url }), request)))
-    throw new UsageError('--backup-url is empty, so there is nothing to restore');
+    throw new UsageError('--backup-url: there is no archive at this URL, so there is nothing to restore');
   const recorded = facts.record.setup?.cluster;
   const address = request.address ?? recorded?.address ?? defaultAddress(facts);
   if (recorded?.address === address) return recorded;

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { checksumIn } from '../../setup/checksum.ts';
@@ -11,6 +14,7 @@ import { FILES } from '../../setup/places.ts';
 import { planSetup } from '../../setup/plan.ts';
 import { checkResolver, inspectResolver } from '../../setup/resolver.ts';
 import { idOf, isRestored, planRestore } from '../../setup/restore.ts';
+import { surveyCluster } from '../../setup/survey.ts';
 import { formatSetupToken, parseSetupToken } from '../../setup/token.ts';
 import { planUndo } from '../../setup/undo.ts';
 import { COMPONENTS } from '../../workloads/components.ts';
@@ -200,6 +204,20 @@ test('a restore continues its own earlier run, and rejects any other data', asyn
     const planned = findings.map(({ name }) => name).join() || describeStages(stages);
     assert.match(isRestored(restore, facts) ? 'restored' : planned, expected);
   }
+});
+
+test('a restore from a mistyped prefix reports that no archive is there', async (t) => {
+  const listing = '<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>';
+  const s3 = createServer((_, response) => response.end(listing)).listen(0, '127.0.0.1');
+  t.after(() => s3.close());
+  await once(s3, 'listening');
+  const credentials = {
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(s3.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: 'id',
+    AWS_SECRET_ACCESS_KEY: 'secret',
+  };
+  const request = { ...(await requestOf('master', { ...ARCHIVE, 'backup-url': 's3://backups/prd' })), credentials };
+  await assert.rejects(surveyCluster(request, EMPTY_MACHINE, assert.fail), /there is no archive at this URL/);
 });
 
 test('a flag of a restore is never ignored', async () => {
