@@ -20,6 +20,10 @@ export function planRestore(restore: Restore, state: SetupState): Plan {
   // `keelson server --restore` itself replaces a point that it has rejected.
   const hasData = facts.master !== 'none' || (facts.hasStore && restore.source.type === 'snapshot');
   const isOccupied = hasData && facts.record.restoring !== idOf(restore) && !request.isDryRun;
+  const ifRestored =
+    facts.master === 'member'
+      ? 'if this machine was just restored, nothing remains to do (sudo keelson status shows it). Otherwise, '
+      : '';
   // An interrupted setup leaves a configuration that would create or join another cluster.
   const leftovers = when(FILES.token in facts.hashes, FILES.config, FILES.token);
   const hashes = Object.fromEntries(Object.entries(facts.hashes).filter(([path]) => path !== FILES.token));
@@ -35,7 +39,7 @@ export function planRestore(restore: Restore, state: SetupState): Plan {
       ...conflict(
         'Data',
         isOccupied,
-        `${DATA_DIRECTORY} has data; if the cluster is lost, stop every master and set its data aside (docs/backup/recovery.md)`,
+        `${ifRestored}${DATA_DIRECTORY} has data; if the cluster is lost, stop every master and set its data aside (docs/backup/recovery.md)`,
       ),
       ...planSetup({ ...state, facts: { ...facts, hashes, master: 'member' } }).findings,
     ],

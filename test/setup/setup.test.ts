@@ -206,6 +206,16 @@ test('a restore continues its own earlier run, and rejects any other data', asyn
   }
 });
 
+test('a repeated restore first says that nothing may remain to do, if the master has started', async () => {
+  const request = await requestOf('master', ARCHIVE);
+  const textOn = (master: Facts['master']): string => {
+    const state = setupStateOf(request, { ...EMPTY_MACHINE, master, hasStore: true });
+    return planRestore(request.restore ?? assert.fail(), state).findings[0]?.text ?? '';
+  };
+  assert.match(textOn('member'), /^if this machine was just restored, nothing remains to do .*set its data aside/);
+  assert.match(textOn('starting'), /^\S+ has data; if the cluster is lost/);
+});
+
 test('a restore from a mistyped prefix reports that no archive is there', async (t) => {
   const listing = '<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>';
   const s3 = createServer((_, response) => response.end(listing)).listen(0, '127.0.0.1');
