@@ -18,7 +18,7 @@ export async function terminatingAdvice({ access }: PastQuery, place: Located, c
     const { conditions = [] } = (current as Partial<Namespace>).status ?? {};
     const holding = conditions.find(({ type, status }) => type === 'NamespaceFinalizersRemaining' && status === 'True');
     const blocker = holding?.message === undefined ? '' : `. ${holding.message}`;
-    return `${danger} the volumes of its claims. First run ${retain('VOLUME')} for each, and ${again}${blocker}`;
+    return `${again}. If it has claims, first run ${retain('VOLUME')} for each: ${danger} their volumes${blocker}`;
   }
   if (isKind(place, 'PersistentVolume'))
     return `it stays while its claim exists, and with the reclaim policy Delete its data goes with that. First run ${retain(place.name)}`;
