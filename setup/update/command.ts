@@ -24,7 +24,7 @@ import { restartForAddress, restartForCa } from './addons.ts';
 import { inspectCredentials, renewCredentials } from './credentials.ts';
 import { decideMove, type Move, withAddresses } from './move.ts';
 import { readRelease, updateNode } from './node.ts';
-import { installationOf, installedHome, isStaged, runStaged } from './package.ts';
+import { describeVersions, installationOf, installedHome, installedVersion, isStaged, runStaged } from './package.ts';
 import { readPause } from './pause.ts';
 import { planKeelson, planNode } from './plan.ts';
 import { assertSupportedReleases } from './releases.ts';
@@ -105,7 +105,10 @@ async function updateKeelson(
   const errors = planNode(state, { stale, mayDrain: false }).findings.filter(({ level }) => level !== 'warning');
   review({ ...plan, findings: [...plan.findings, ...errors] }, { isDryRun: false, print });
   if (move.phase === 'files' && request.role === 'worker') await assertMastersHaveMoved(cluster.apiUrls);
-  if (request.isDryRun) return print(describeStages(plan.stages));
+  if (request.isDryRun) {
+    print(describeVersions(await installedVersion(), { file, installation }));
+    return print(describeStages(plan.stages));
+  }
   const work = async (): Promise<void> => {
     if (move.phase === 'files') await ledger.amend({ cluster, move: 'files' });
     await apply(plan, { ledger, print, state });

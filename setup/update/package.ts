@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { isUnsupported, PREVIOUS_RELEASE } from '../../base/version.ts';
+import { isUnsupported, PREVIOUS_RELEASE, VERSION } from '../../base/version.ts';
 import { createFailure, UsageError } from '../../config/usage-error.ts';
 import { onInterrupt } from '../../io/node/signals.ts';
 import { withLock } from '../apply.ts';
@@ -29,6 +29,21 @@ export const isStaged = (): boolean => process.argv[1]?.startsWith(`${STAGE}/`) 
 /** Returns the folder of the installed Keelson. */
 export const installedHome = (): string =>
   dirname(dirname(realpathSync(locate(SYSTEM_PATH, 'keelson') ?? process.argv[1] ?? '')));
+
+/** Returns the version of the installed Keelson, or '' if that does not run. Errors: ExitError. */
+export const installedVersion = async (): Promise<string> =>
+  isStaged() ? (await query(locate(SYSTEM_PATH, 'keelson') ?? 'keelson', '--version')).trim() : VERSION;
+
+/** Returns a dry run's line about the versions. With a package, this process is that package's program. */
+export function describeVersions(
+  installed: string,
+  { file, installation }: { readonly file: PackageFile | undefined; readonly installation: readonly Step[] },
+): string {
+  const present = installed === '' ? 'The installed Keelson does not run.' : `Keelson ${installed} is installed.`;
+  if (file === undefined) return `${present} Without --package, it stays.`;
+  if (installation.length === 0) return `${present} ${file.path} has the same files, and would not be installed.`;
+  return `${present} Keelson ${VERSION} would be installed from ${file.path}.`;
+}
 
 /** Returns the steps that install the unpacked package; none if it is installed completely. Errors: ExitError. */
 export async function installationOf({ path, format }: PackageFile, facts: Facts): Promise<readonly Step[]> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { VERSION } from '../../base/version.ts';
 import { createRequest } from '../../pki/certificate.ts';
 import { parseCertificateRequest } from '../../pki/certificate-request.ts';
 import { describeStages } from '../../setup/describe.ts';
@@ -17,6 +18,7 @@ import { FILES } from '../../setup/places.ts';
 import { planSetup } from '../../setup/plan.ts';
 import { hashOf, run } from '../../setup/steps.ts';
 import { decideMove, withAddresses } from '../../setup/update/move.ts';
+import { describeVersions } from '../../setup/update/package.ts';
 import { askMaster } from '../../setup/update/pause.ts';
 import { planKeelson, planNode, type Stale } from '../../setup/update/plan.ts';
 import { readPackageFlag, readUpdate } from '../../setup/update/request.ts';
@@ -249,4 +251,15 @@ test('a worker concludes that the controllers run only from a report that says s
   const ask = (status: number, body?: object) => askMaster({ send: async () => ({ status, body }) });
   for (const isPaused of [true, false]) assert.equal(await ask(200, { isPaused }), isPaused);
   for (const status of [401, 403, 404, 503]) await assert.rejects(ask(status), new RegExp(`status ${status}`));
+});
+
+test('a dry run names the installed version, and the package that it would install', () => {
+  const deb = { path: '/srv/keelson.deb', format: 'deb' } as const;
+  const rows = [
+    [undefined, [], 'Without --package, it stays.'],
+    [deb, [], '/srv/keelson.deb has the same files, and would not be installed.'],
+    [deb, [run('apt-get')], `Keelson ${VERSION} would be installed from /srv/keelson.deb.`],
+  ] as const;
+  for (const [file, installation, expected] of rows)
+    assert.equal(describeVersions('0.1.0', { file, installation }), `Keelson 0.1.0 is installed. ${expected}`);
 });
