@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, resolve } from 'node:path';
 import { textAt } from '../apiserver/scheme/json.ts';
@@ -11,6 +11,7 @@ import {
   withoutEmpty,
 } from '../apiserver/webhooks/kubeconfig-entries.ts';
 import { messageOf } from '../base/error-message.ts';
+import { nodeFiles } from '../io/node/files.ts';
 import { userText } from '../io/user-text.ts';
 import { certificatesOf, PemError } from '../pki/pem.ts';
 import type { ApiServers, Identity } from './access.ts';
@@ -78,7 +79,7 @@ function openFile(path: string): KubeconfigFile {
 /** Reads a file of credentials. Errors: KubeconfigError. */
 export function readBytes(path: string): Buffer {
   try {
-    return readFileSync(path);
+    return nodeFiles.read(path);
   } catch (error) {
     throw new KubeconfigError(`cannot read ${path}: ${messageOf(error).split(', ')[0]}`, { cause: error });
   }

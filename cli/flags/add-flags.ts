@@ -16,7 +16,7 @@ export function addSettings(command: Command, table: Table, mode?: Mode): Given 
     if (type === 'switch') option.preset('true');
     option.argParser((text: string) => {
       collectFlag(given, row, text);
-      return text;
+      return given.get(name);
     });
     command.addOption(option);
   }

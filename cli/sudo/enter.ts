@@ -8,7 +8,7 @@ import { readSettingsFile } from '../../config/settings-file.ts';
 import { MASTER_SETTINGS } from '../../config/table/master.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeFiles } from '../../io/node/files.ts';
-import { captureFile, NAMES_FILES } from '../../server/master/settings/files.ts';
+import { captureFile, NAMES_FILES, PATH_FIELDS, parseDocument } from '../../server/master/settings/files.ts';
 import { pathOf } from '../commands/leaf.ts';
 import { type Account, become, isDenied } from './account.ts';
 import { type Place, placeOf } from './commands.ts';
@@ -16,6 +16,9 @@ import { isOutOfReach, lend, repairOwners, statusOf, stepsTo } from './files.ts'
 import { ownerOf, serviceAt, serviceOf } from './owner.ts';
 import { directoryOf, flagOf, inputsOf, outputOf } from './paths.ts';
 import { readUnit, type Unit } from './unit.ts';
+
+/** The inputs that may be a kubeconfig. */
+const KUBECONFIGS = ['kubeconfig', 'certificate'];
 
 /**
  * Prepares a command that root runs: takes the variables of the master's unit, and becomes the owner of the directory
@@ -109,7 +112,18 @@ function lendInput(owner: Account, name: string, path: string): void {
     lend(owner, file);
     return isOutOfReach(owner, file);
   };
-  if (exists(path) && NAMES_FILES.includes(name)) captureFile(path, { name, files: { ...nodeFiles, exists } });
+  if (!exists(path)) return;
+  if (NAMES_FILES.includes(name)) captureFile(path, { name, files: { ...nodeFiles, exists } });
+  else if (KUBECONFIGS.includes(name) && stepsTo(path).at(-1)?.isFile())
+    for (const named of pathsIn(parseDocument(nodeFiles.read(path).toString())))
+      lend(owner, resolve(dirname(path), named));
+}
+
+function pathsIn(document: unknown): readonly string[] {
+  if (typeof document !== 'object' || document === null) return [];
+  return Object.entries(document).flatMap(([key, value]) =>
+    PATH_FIELDS.includes(key) && typeof value === 'string' && value !== '' ? value : pathsIn(value),
+  );
 }
 
 /** A new file in a directory of the user who ran sudo becomes that user's. */

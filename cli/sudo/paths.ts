@@ -10,6 +10,14 @@ import type { Place } from './commands.ts';
 
 const LOCAL_DIRECTORY = 'keelson-data';
 const INPUT_DIRECTORIES = ['pki', 'from', 'from-wal-dir'];
+const INPUT_ARGUMENTS = ['file', 'certificate'];
+
+/** Extracts the paths from the flags whose text is more than one path. */
+const PATHS_IN: Readonly<Record<string, (text: string) => readonly string[]>> = {
+  'auth-token': (text) => text.match(/(?<=,(?:priv|pub)-key=)[^,]+/g) ?? [],
+  'service-account-key-file': (text) => text.split(','),
+  'tls-sni-cert-key': (text) => text.split('\n').flatMap((pair) => pair.replace(/:.*/, '').split(',')),
+};
 
 /** Returns the text of a flag, unless it is absent or empty. */
 export function flagOf(command: Command, name: string): string | undefined {
@@ -55,10 +63,13 @@ export const outputOf = (command: Command): string | undefined =>
 export function* inputsOf(command: Command): Iterable<readonly [name: string, path: string | undefined]> {
   for (const option of command.options) {
     const name = option.name();
-    if (option.flags.endsWith('<FILE>') || INPUT_DIRECTORIES.includes(name))
+    const pathsIn = PATHS_IN[name];
+    if (pathsIn !== undefined) for (const path of pathsIn(flagOf(command, name) ?? '')) yield [name, path.trim()];
+    else if (option.flags.endsWith('<FILE>') || INPUT_DIRECTORIES.includes(name))
       yield [name, flagOf(command, name) ?? process.env[`ETCDCTL_${name.toUpperCase()}`]];
   }
-  if (command.registeredArguments[0]?.name() === 'file') yield ['file', command.args[0]];
+  for (const [index, argument] of command.registeredArguments.entries())
+    if (INPUT_ARGUMENTS.includes(argument.name())) yield [argument.name(), command.args[index]];
   if (command.name() !== 'set') return;
   for (const word of command.args[0]?.includes('=') ? command.args : [command.args.join('=')]) {
     const [name = '', text = ''] = word.replace(/^--/, '').split(/=(.*)/s);

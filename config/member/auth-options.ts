@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { goDurationMs } from '../../base/go-duration.ts';
 import { pemBlocks } from '../../base/pem.ts';
+import { nodeFiles } from '../../io/node/files.ts';
 import { pemText } from '../../io/user-text.ts';
 import type { MemberAuthConfig, TokenConfig } from '../../member/config.ts';
 import type { Settings } from '../settings.ts';
@@ -99,7 +99,7 @@ function keysOf(
 function readKey(path: string, parse: (bytes: Buffer) => KeyObject): KeyObject {
   let bytes: Buffer;
   try {
-    bytes = readFileSync(path);
+    bytes = nodeFiles.read(path);
   } catch (error) {
     const { message, setting } = invalid(
       path,

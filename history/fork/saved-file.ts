@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { at, isArray, isString, type Json, textAt } from '../../apiserver/scheme/json.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { nodeFiles } from '../../io/node/files.ts';
 import type { ForkEntry, ForkImage, ImageBuilder } from './image.ts';
 import { FORK_LIMITS } from './limits.ts';
 
@@ -27,7 +27,8 @@ export function encodeFork({ entries, sourceRelease, hasReplacedSecrets, gaps }:
 /** Adds the objects of a saved fork, which is trusted no more than any other source. Errors: UsageError. */
 export async function readSavedFork(path: string, builder: ImageBuilder): Promise<void> {
   const invalid = (why: string): UsageError => new UsageError(`${path} is not a saved fork: ${why}`);
-  const text = await readFile(path)
+  const text = await Promise.resolve(path)
+    .then(nodeFiles.read)
     .then((packed) => promisify(gunzip)(packed, { maxOutputLength: 2 * FORK_LIMITS.imageBytes }))
     .catch((error: Error) => Promise.reject(invalid(error.message)));
   const lines = splitLines(text);

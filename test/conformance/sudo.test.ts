@@ -143,6 +143,17 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     assert.deepEqual(owners, [0, SERVICE, CALLER, CALLER]);
   });
 
+  it("certs revoke reads the caller's and root's private files, and those that they name", async () => {
+    const issue = (user: string) => output(sudo(`kubeconfig --user=${user} --data-dir=../data`));
+    writeFileSync(at('home/alice'), await issue('alice'), { mode: 0o600 });
+    shell(`chown ${CALLER} home/alice`);
+    const [, data = ''] = /client-certificate-data: (\S+)/.exec(await issue('bob')) ?? [];
+    writeFileSync(at('root/bob.crt'), Buffer.from(data, 'base64'), { mode: 0o600 });
+    writeFileSync(at('root/bob'), 'users: [{name: bob, user: {client-certificate: bob.crt}}]', { mode: 0o600 });
+    assert.match(await output(sudo('certs revoke ../home/alice')), /revoked \S+ of "alice"/);
+    assert.match(await output(sudo('certs revoke bob')), /revoked \S+ of "bob"/);
+  });
+
   it("root's files in the directory are repaired, but links give the service nothing", async () => {
     shell('chown -R 0 data/pki; ln -s ../root data/soft; ln root/token data/hard');
     assert.match((await sudo('status')).stderr, /of root's files/);
