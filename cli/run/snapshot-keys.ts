@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Files } from '../../backup/files.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { shell } from '../../base/shell-word.ts';
+import { programName } from '../../config/program-name.ts';
 import { createFailure } from '../../config/usage-error.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
@@ -12,6 +13,7 @@ import { using } from '../../server/host/wait.ts';
 import { readState } from '../../server/master/state/cluster.ts';
 import type { MasterPaths } from '../../server/master/state/directory.ts';
 import type { SnapshotOrigin } from '../flags/snapshot-source.ts';
+import { giveToCaller } from '../sudo/files.ts';
 import { readAsOwner } from '../sudo/owner.ts';
 
 /**
@@ -38,9 +40,10 @@ export async function saveKeys(file: string, { connection, master }: SnapshotOri
     return warn(`was not saved: ${messageOf(error)}`);
   }
   const directory = await placeKeys(file, keys);
+  if (process.getuid?.() === 0) giveToCaller(directory);
   return [
     `Keys saved at ${directory}; they give full control of the cluster. To restore both:`,
-    `  ${shell`keelson snapshot restore ${file} --pki ${directory}`}`,
+    `  ${programName(process.env)} ${shell`snapshot restore ${file} --pki ${directory}`}`,
   ];
 }
 

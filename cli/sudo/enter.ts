@@ -1,4 +1,4 @@
-import { chownSync, existsSync, lchownSync, mkdirSync, readdirSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { findConfigFile } from '../../config/default-file.ts';
@@ -12,7 +12,7 @@ import { captureFile, NAMES_FILES, PATH_FIELDS, parseDocument } from '../../serv
 import { pathOf } from '../commands/leaf.ts';
 import { type Account, become, isDenied } from './account.ts';
 import { type Place, placeOf } from './commands.ts';
-import { isOutOfReach, lend, repairOwners, statusOf, stepsTo } from './files.ts';
+import { giveToCaller, isOutOfReach, lend, repairOwners, statusOf, stepsTo } from './files.ts';
 import { ownerOf, serviceAt, serviceOf } from './owner.ts';
 import { directoryOf, flagOf, inputsOf, outputOf } from './paths.ts';
 import { readUnit, type Unit } from './unit.ts';
@@ -124,11 +124,4 @@ function pathsIn(document: unknown): readonly string[] {
   return Object.entries(document).flatMap(([key, value]) =>
     PATH_FIELDS.includes(key) && typeof value === 'string' && value !== '' ? value : pathsIn(value),
   );
-}
-
-/** A new file in a directory of the user who ran sudo becomes that user's. */
-function giveToCaller(output: string): void {
-  const folder = stepsTo(dirname(resolve(output))).at(-1);
-  if (folder !== undefined && String(folder.uid) === process.env['SUDO_UID'] && statusOf(output)?.uid === 0)
-    lchownSync(output, folder.uid, folder.gid);
 }

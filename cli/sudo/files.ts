@@ -3,13 +3,14 @@ import {
   closeSync,
   constants,
   fstatSync,
+  lchownSync,
   lstatSync,
   openSync,
   readdirSync,
   readlinkSync,
   type Stats,
 } from 'node:fs';
-import { isAbsolute, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { findLent, lendFile } from '../../io/node/lent-files.ts';
 import { type Account, isDenied } from './account.ts';
 
@@ -68,12 +69,21 @@ export function lend(account: Account, path: string, depth = 0): void {
   for (const name of names ?? []) lend(account, join(path, name), depth + 1);
 }
 
+/** Gives root's output, a file or a directory, to the user who ran sudo if it is in a directory of that user. */
+export function giveToCaller(output: string): void {
+  const folder = stepsTo(dirname(resolve(output))).at(-1);
+  const status = statusOf(output);
+  if (folder === undefined || String(folder.uid) !== process.env['SUDO_UID'] || status?.uid !== 0) return;
+  lchownSync(output, folder.uid, folder.gid);
+  if (status.isDirectory()) repairOwners(folder, output);
+}
+
 /**
  * Gives root's files in the account's directory back to it, and returns their number. The account may be changing the
  * tree, so each entry is opened relative to its parent, and checked and changed through that descriptor. Links of both
  * kinds and other file systems are skipped.
  */
-export function repairOwners({ uid, gid }: Account, directory: string): number {
+export function repairOwners({ uid, gid }: Pick<Account, 'uid' | 'gid'>, directory: string): number {
   const visit = (path: string, parent: Stats | undefined, depth: number): number => {
     let descriptor: number | undefined;
     try {

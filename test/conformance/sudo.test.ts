@@ -85,6 +85,7 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     KUBECONFIG: undefined,
     HOME: at('root'),
     SUDO_UID: String(CALLER),
+    SUDO_USER: 'admin',
   };
   let master: Machine;
   const sudo = (line: string) =>
@@ -141,6 +142,13 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
       (name) => statSync(at(name)).uid,
     );
     assert.deepEqual(owners, [0, SERVICE, CALLER, CALLER]);
+  });
+
+  it('the keys of a snapshot have its owner and stay private, and the hint uses sudo', async () => {
+    const printed = await output(sudo('snapshot save ../home/own.db --data-dir=../data'));
+    assert.match(printed, /^ {2}sudo keelson snapshot restore \S+own\.db --pki \S+own\.db\.pki$/m);
+    assert.ok(namesIn(at('home/own.db.pki')).includes('ca.key'));
+    assert.equal(shell(`find home/own.db home/own.db.pki ! -uid ${CALLER} -o -perm /077`), '');
   });
 
   it("certs revoke reads the caller's and root's private files, and those that they name", async () => {
