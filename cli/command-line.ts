@@ -8,11 +8,12 @@ import { normalizeArguments } from './flags/pflag.ts';
 
 /**
  * Runs the command that `args` name and returns the exit code. `addCommands` registers the commands, which report their
- * exit codes through `exit`.
+ * exit codes through `exit`. `explain` may replace the error of a command's action.
  */
 export async function runCommandLine(
   args: readonly string[],
   addCommands: (program: Command, exit: (code: number) => void) => void,
+  explain?: (command: Command, error: unknown) => Promise<unknown>,
 ): Promise<number> {
   let code: number = EXIT.ok;
   const program = new Command('keelson').version(VERSION, '--version', 'print the version');
@@ -28,11 +29,17 @@ export async function runCommandLine(
       .showSuggestionAfterError(true)
       .configureHelp(HELP);
   }
+  let started: Command | undefined;
+  program.hook('preAction', (_, command) => {
+    started = command;
+  });
   try {
     await program.parseAsync(normalizeArguments(program, args), { from: 'user' });
     return code;
   } catch (error) {
-    return failedCommand(error);
+    return failedCommand(
+      started && explain && !(error instanceof CommanderError) ? await explain(started, error) : error,
+    );
   }
 }
 

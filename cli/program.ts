@@ -40,7 +40,13 @@ import { protectOutput } from './private-output.ts';
  * here.
  */
 export function main(args: readonly string[]): Promise<number> {
-  return runCommandLine(args, (program, exit) => addCommands(program, exit, args[0]));
+  // A process that began as root may have become another user, and has no use for the advice.
+  const isRoot = process.getuid?.() === 0;
+  return runCommandLine(
+    args,
+    (program, exit) => addCommands(program, exit, args[0]),
+    async (command, error) => (isRoot ? error : (await import('./sudo/forgotten.ts')).adviseSudo(command, error)),
+  );
 }
 
 /**

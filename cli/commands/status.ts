@@ -8,6 +8,7 @@ import type { Host } from '../../server/host/host.ts';
 import type { Selection } from '../../server/master/status/advice.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { describeEmpty, STATUS_FLAGS, type StatusSettings, statusSettings } from '../flags/status-options.ts';
+import { isForbidden } from '../sudo/files.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 import { addOutput } from './output.ts';
@@ -57,7 +58,7 @@ function selectionOf(given: Given): Selection {
 
 /** Errors: ExitError if this machine has neither a master's data nor a member at the default endpoint. */
 async function assertNotEmpty({ emptyDirectory, connection, timeoutMs }: StatusSettings, host: Host): Promise<void> {
-  if (emptyDirectory === undefined || isDefaultFileHidden()) return;
+  if (emptyDirectory === undefined || isDefaultFileHidden() || isForbidden(emptyDirectory)) return;
   await host
     .send({}, { url: `${connection.endpoints[0]}/version`, timeoutMs })
     .catch(({ code }: NodeJS.ErrnoException) => {

@@ -59,6 +59,7 @@ function findStore(given: Given, environment: Parameters<typeof statusSettings>[
   if (emptyDirectory === undefined) return connection;
   throw new UsageError(
     'this machine has no master; name the store to check with --endpoints, --snapshot or --data-dir',
+    { reason: 'no-master' },
   );
 }
 

@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
@@ -81,17 +81,7 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
 
 /** Explains a directory in which no cluster is visible. A master writes nothing there until it has met the others. */
 export function describeEmpty(root: string): string {
-  if (isForbidden(root)) return `this user may not read ${root}; run the command with sudo`;
   return `no master has joined a cluster in ${root} yet; a new one waits until the others run and accept its token, and its log names them (journalctl -u keelson-server)`;
-}
-
-function isForbidden(root: string): boolean {
-  try {
-    accessSync(root, constants.X_OK);
-    return false;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EACCES';
-  }
 }
 
 function checkEndpoint(endpoint: string): void {

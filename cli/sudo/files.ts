@@ -9,6 +9,7 @@ import {
   readdirSync,
   readlinkSync,
   type Stats,
+  statSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { findLent, lendFile } from '../../io/node/lent-files.ts';
@@ -28,6 +29,16 @@ export function statusOf(path: string): Stats | undefined {
     return lstatSync(path);
   } catch {
     return undefined;
+  }
+}
+
+/** Reports whether this user lacks the permission to enter a directory. */
+export function isForbidden(directory: string): boolean {
+  try {
+    statSync(`${directory}/.`);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
   }
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { lstatSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -149,6 +149,15 @@ describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () =>
     assert.match(printed, /^ {2}sudo keelson snapshot restore \S+own\.db --pki \S+own\.db\.pki$/m);
     assert.ok(namesIn(at('home/own.db.pki')).includes('ca.key'));
     assert.equal(shell(`find home/own.db home/own.db.pki ! -uid ${CALLER} -o -perm /077`), '');
+  });
+
+  it('a forgotten sudo is named', () => {
+    const variables = { KEELSON_CONFIG_FILE: at('config.yaml') };
+    const options = { cwd: at('home'), uid: CALLER, gid: CALLER, env: variables, encoding: 'utf8' } as const;
+    for (const line of ['config set v=1', 'certs list', 'backup drill', 'snapshot save x.db --data-dir=../data']) {
+      const { stderr } = spawnSync(process.execPath, [master.program, ...line.split(' ')], options);
+      assert.match(stderr, /^keelson: this user may not read \S+data; run the command with sudo/, line);
+    }
   });
 
   it("certs revoke reads the caller's and root's private files, and those that they name", async () => {
