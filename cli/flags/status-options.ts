@@ -81,6 +81,8 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
 
 /** Explains a directory in which no cluster is visible. A master writes nothing there until it has met the others. */
 export function describeEmpty(root: string): string {
+  if (!existsSync(root))
+    return `there is no master on this machine (${root} does not exist); to create one, run sudo keelson setup master`;
   return `no master has joined a cluster in ${root} yet; a new one waits until the others run and accept its token, and its log names them (journalctl -u keelson-server)`;
 }
 
