@@ -107,7 +107,7 @@ export const CHAOS_TEST_FLAGS = {
       },
       patience: {
         type: 'duration',
-        help: 'time that the program gets to repair a finding, while the search goes on (default: 125s, or 3 times --recovery-time if that is longer)',
+        help: 'time that the program gets to reach the expected state after a finding, while the search goes on (default: 125s, or 3 times --recovery-time if that is longer)',
       },
       'step-timeout': {
         type: 'duration',
