@@ -14,7 +14,7 @@ export const SAVE_FLAGS = {
   endpoints: {
     type: 'list',
     value: 'URL',
-    help: 'client URL of the Keelson or etcd member to save',
+    help: 'client URL of the Keelson or etcd member to save; the first URL in ETCDCTL_ENDPOINTS works too',
     default: 'http://127.0.0.1:2379',
   },
   ...CREDENTIAL_FLAGS,

@@ -6,7 +6,7 @@ import { readClientTls } from './files.ts';
 import type { Given } from './flag.ts';
 import { checkSelf, clusterOf } from './member/initial-cluster.ts';
 import {
-  type CREDENTIAL_FLAGS,
+  CREDENTIAL_FLAGS,
   IMPORT_FLAGS,
   type NEW_MEMBER_FLAGS,
   RESTORE_FLAGS,
@@ -14,6 +14,19 @@ import {
 } from './snapshot-flags.ts';
 import { UsageError } from './usage-error.ts';
 import { type Flags, parseFlags } from './values.ts';
+
+/** Adds the values of etcdctl's variables for the endpoints and credentials that have no flag. */
+export function withEtcdctlVariables(
+  given: Given,
+  environment: Readonly<Record<string, string | undefined>> = process.env,
+): Map<string, string> {
+  const all = new Map(given);
+  for (const name of ['endpoints', ...Object.keys(CREDENTIAL_FLAGS)]) {
+    const value = environment[`ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`];
+    if (value && !all.has(name)) all.set(name, value);
+  }
+  return all;
+}
 
 /** Reads the connection settings of `snapshot save`. Errors: UsageError. */
 export function saveSettings(given: Given): KvClientOptions {

@@ -72,6 +72,10 @@ function statusCommand(): Command {
         const { snapshotStatus, statusText } = await import('../run/snapshot-status.ts');
         const status = await withProgress('Verifying', () => snapshotStatus(resolve(file)));
         process.stdout.write(statusText(status, options.output === 'json' ? 'json' : options.writeOut));
+        if (!status.hasDigest)
+          process.stderr.write(
+            'keelson: warning: the file has no SHA-256, so only its structure was verified. A restore needs --skip-hash-check.\n',
+          );
       },
     );
 }

@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import type { CommandName } from '../../config/command-names.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
+import { withEtcdctlVariables } from '../../config/snapshot-options.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { connectionOf, REPLACE_FLAGS } from '../flags/cluster-flags.ts';
@@ -34,7 +35,7 @@ function subcommand(name: CommandName, action: 'inspectTakeover' | 'switchTakeov
   const given = addSettings(command, FLAGS);
   const print = addOutput(command);
   return command.action(async () => {
-    const members = connectionOf(parseFlags(FLAGS, given));
+    const members = connectionOf(parseFlags(FLAGS, withEtcdctlVariables(given)));
     const control = await import('../../takeover/control.ts');
     const status = await control[action](members);
     print(status, `${status.phase}, revision ${status.revision}: ${control.describeTakeover(status)}`);
@@ -48,7 +49,7 @@ function freezeCommand(): Command {
   const given = addSettings(command.allowExcessArguments(false), FLAGS);
   const print = addOutput(command);
   return command.action(async () => {
-    const members = connectionOf(parseFlags(FLAGS, given));
+    const members = connectionOf(parseFlags(FLAGS, withEtcdctlVariables(given)));
     const revision = await (await import('../../takeover/control.ts')).freezeMembers(members);
     print({ revision }, `frozen at revision ${revision}: save a snapshot, or undo this with etcdctl alarm disarm`);
   });

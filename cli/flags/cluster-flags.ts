@@ -1,7 +1,7 @@
 import { type Given, urlFault } from '../../config/flag.ts';
 import { masterDirectory } from '../../config/master-flags.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
-import { tlsOf, userOf } from '../../config/snapshot-options.ts';
+import { tlsOf, userOf, withEtcdctlVariables } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
@@ -66,14 +66,14 @@ export function masterToRebuild(
 
 /** Reads and checks the flags of `keelson cluster rebuild`. Errors: UsageError. */
 export function rebuildSettings(given: Given): RebuildSettings {
-  const flags = parseFlags(REBUILD_FLAGS, given);
+  const flags = parseFlags(REBUILD_FLAGS, withEtcdctlVariables(given));
   requireFlags(given, ['name', 'peer-url', 'data-dir']);
   return { ...successorOf(flags), ...dirsOf(flags) };
 }
 
 /** Reads and checks the flags of `keelson cluster replace`. Errors: UsageError. */
 export function replaceSettings(given: Given): ReplaceSettings {
-  const flags = parseFlags(REPLACE_FLAGS, given);
+  const flags = parseFlags(REPLACE_FLAGS, withEtcdctlVariables(given));
   requireFlags(given, ['dead', 'name', 'peer-url']);
   return { ...successorOf(flags), dead: flags.get('dead') };
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Given } from '../../config/flag.ts';
 import { masterDirectory } from '../../config/master-flags.ts';
-import { saveSettings } from '../../config/snapshot-options.ts';
+import { saveSettings, withEtcdctlVariables } from '../../config/snapshot-options.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
 import { type MasterPaths, pathsOf, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
@@ -15,15 +15,20 @@ export interface SnapshotOrigin {
 }
 
 /**
- * Returns the member that `snapshot save` reads. Without any flag, a member at the default endpoint takes precedence
- * over this machine's master. Errors: UsageError.
+ * Returns the member that `snapshot save` reads. Without --data-dir, one that the flags or etcdctl's variables name, or
+ * one at the default endpoint, takes precedence over this machine's master. Errors: UsageError.
  */
 export async function findSnapshotSource(given: Given): Promise<SnapshotOrigin> {
   const flagged = saveSettings(new Map([...given].filter(([name]) => name !== 'data-dir')));
-  const isNamed = given.has('data-dir');
-  if (!isNamed && given.size > 0) return { connection: flagged };
+  if (!given.has('data-dir')) {
+    const all = withEtcdctlVariables(given);
+    // The variable often lists all members.
+    if (!given.has('endpoints') && all.has('endpoints'))
+      all.set('endpoints', all.get('endpoints')?.replace(/,.*/, '') ?? '');
+    const isMember = given.size > 0 || all.has('endpoints') || !existsSync(pathsOf(masterDirectory(given)).record);
+    if (isMember || (await isServing(flagged))) return { connection: saveSettings(all) };
+  }
   const paths = pathsOf(masterDirectory(given));
-  if (!isNamed && (!existsSync(paths.record) || (await isServing(flagged)))) return { connection: flagged };
   const record = readAsOwner(paths.root, () => requireRecord(paths));
   const connection = {
     ...readAsOwner(paths.root, () => storeAccess(paths, record)),

@@ -4,7 +4,7 @@ import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
-import { tlsOf, userOf } from '../../config/snapshot-options.ts';
+import { tlsOf, userOf, withEtcdctlVariables } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Access } from '../../kube-client/access.ts';
@@ -45,11 +45,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * --data-dir takes precedence over ETCDCTL_ENDPOINTS. Errors: UsageError.
  */
 export function statusSettings(given: Given, environment: Environment): StatusSettings {
-  const all = new Map(given);
-  for (const name of ['endpoints', ...Object.keys(CREDENTIAL_FLAGS)]) {
-    const value = environment[`ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`] ?? '';
-    if (value !== '' && !all.has(name) && !(name === 'endpoints' && given.has('data-dir'))) all.set(name, value);
-  }
+  const all = withEtcdctlVariables(given, environment);
+  if (given.has('data-dir') && !given.has('endpoints')) all.delete('endpoints');
   const flags = parseFlags(STATUS_FLAGS, all);
   if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
   const named = flags.given('endpoints');

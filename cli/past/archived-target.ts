@@ -61,9 +61,9 @@ async function targetOf(
   const url = printable(api.urls[0] ?? '');
   const isSame = await isArchivedCluster(reader, api, namespace);
   if (isSame !== true && !otherCluster) {
-    const doubt = `cannot confirm that the archive is that of the cluster at ${url}: you may not get the namespace kube-system`;
+    const doubt = `cannot confirm that the archive is that of the cluster at ${url}: you may not get the namespace kube-system. If it is, use a kubeconfig that may`;
     const fact = isSame === false ? `the cluster at ${url} is not the one that the archive has recorded` : doubt;
-    throw new UsageError(`${fact}. To copy objects into it, run keelson undelete with --other-cluster`);
+    throw new UsageError(`${fact}. To copy objects into another cluster, run keelson undelete with --other-cluster`);
   }
   const isOther = isSame !== true;
   const onWait = (text: string): void => printProgress(printable(text));

@@ -1,3 +1,4 @@
+import { counted } from '../../base/counted.ts';
 import { shell } from '../../base/shell-word.ts';
 import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
@@ -65,7 +66,7 @@ export function restoredText(settings: RestoreSettings, restored: Imported): str
     initialCluster.length > 1
       ? 'Restore the other members of its cluster from the same file, then start each'
       : 'Start it';
-  return `Restored into ${dataDir}: revision ${revision}, ${compacted}, ${revisions} revisions of keys, ${leases} leases.
+  return `Restored into ${dataDir}: revision ${revision}, ${compacted}, ${revisions} revisions of keys, ${counted(leases, 'lease')}.
 ${next}:
   ${shell`keelson member --name ${name} --data-dir ${dataDir}`} ...
 `;

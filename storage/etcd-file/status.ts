@@ -22,6 +22,8 @@ export interface EtcdFileStatus {
   readonly totalSize: number;
   /** Version of the layout; empty before 3.6. */
   readonly version: string;
+  /** Whether the file ends with its SHA-256. A database that was copied from a data directory does not. */
+  readonly hasDigest: boolean;
 }
 
 /**
@@ -50,7 +52,7 @@ export async function etcdFileStatus(file: DiskFile): Promise<EtcdFileStatus> {
   }
   reader.assertAudited();
   if (hasDigest && !isEqual) throw new EtcdFileError('DIGEST', 'its SHA-256 is not the one that it ends with');
-  return { hash: hash.value(), revision, totalKey: keys.size, totalSize: reader.sizeBytes, version };
+  return { hash: hash.value(), revision, totalKey: keys.size, totalSize: reader.sizeBytes, version, hasDigest };
 }
 
 /** Records a row in `keys` and returns its revision. */

@@ -76,6 +76,29 @@ test('save: only the owner can read the file, an existing one stays, and a failu
   assert.deepEqual(await readdir(folder.path), ['backup.db']);
 });
 
+test("the commands that call members take their endpoints from etcdctl's variable, unless a flag names them", async () => {
+  const withVariable = (endpoints: string, ...args: readonly string[]): Promise<RunResult> =>
+    run(process.execPath, [KEELSON, ...args], { cwd: folder.path, env: { ETCDCTL_ENDPOINTS: endpoints } });
+  const closed = 'http://127.0.0.1:1';
+  assert.equal((await withVariable(`${server.url},${closed}`, 'snapshot', 'save', 'first.db')).code, 0);
+  assert.equal((await withVariable(closed, 'snapshot', 'save', 'flag.db', '--endpoints', server.url)).code, 0);
+  for (const name of ['first.db', 'flag.db'])
+    assert.match((await keelson('snapshot', 'status', name)).stdout, /, 21, 10, /);
+  assert.match((await withVariable(server.url, 'takeover', 'status')).stderr, /do not support takeovers/);
+  const replace = ['cluster', 'replace', '--dead=absent', '--name=new', `--peer-url=${closed}`];
+  assert.match((await withVariable(server.url, ...replace)).stderr, /absent/);
+  const env = { ETCDCTL_ENDPOINTS: server.url, ETCDCTL_CACERT: 'nothing.pem' };
+  const unread = await run(process.execPath, [KEELSON, 'snapshot', 'save', 'a'], { cwd: folder.path, env });
+  assert.match(unread.stderr, /--cacert: cannot read \S+nothing\.pem/);
+});
+
+test('status warns of a file without its SHA-256', async () => {
+  await writeFile(join(folder.path, 'copied.db'), (await readFile(backup)).subarray(0, -32));
+  const [whole, copied] = [await keelson('snapshot', 'status', backup), await keelson('snapshot', 'status', 'copied.db')];
+  assert.deepEqual([whole.stderr, copied.code, copied.stdout], ['', 0, whole.stdout]);
+  assert.match(copied.stderr, /has no SHA-256, so only its structure was verified/);
+});
+
 test('status in every format', async () => {
   const json = JSON.parse((await keelson('snapshot', 'status', backup, '-w', 'json')).stdout) as Record<
     string,
