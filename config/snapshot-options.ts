@@ -5,13 +5,7 @@ import type { InitialMember } from '../member/config.ts';
 import { readClientTls } from './files.ts';
 import type { Given } from './flag.ts';
 import { checkSelf, clusterOf } from './member/initial-cluster.ts';
-import {
-  CREDENTIAL_FLAGS,
-  IMPORT_FLAGS,
-  type NEW_MEMBER_FLAGS,
-  RESTORE_FLAGS,
-  SAVE_FLAGS,
-} from './snapshot-flags.ts';
+import { CREDENTIAL_FLAGS, IMPORT_FLAGS, type NEW_MEMBER_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from './snapshot-flags.ts';
 import { UsageError } from './usage-error.ts';
 import { type Flags, parseFlags } from './values.ts';
 

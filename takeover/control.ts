@@ -125,6 +125,9 @@ async function request(kv: GrpcClient, phase: number): Promise<TakeoverStatus> {
     return { phase: PHASES[state.phase] ?? 'none', revision, problem: state.problem };
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'UNIMPLEMENTED') throw error;
-    throw new StoreError('UNKNOWN', "the endpoints do not support takeovers: give those of Keelson's members with --endpoints");
+    throw new StoreError(
+      'UNKNOWN',
+      "the endpoints do not support takeovers: give those of Keelson's members with --endpoints",
+    );
   }
 }

@@ -50,9 +50,12 @@ function letHeapGrow(): void {
 
 /** Returns the growth percentage, in coarse steps so that it rarely changes. 0 leaves a large heap to V8's default. */
 export function growthFor(heap: number): number {
-  if (heap > LEAST_GROWTH_BYTES) return 0;
-  return Math.min(MAX_GROWTH, GROWTH_STEP * Math.ceil((100 * LEAST_GROWTH_BYTES) / heap / GROWTH_STEP));
+  return heap > LEAST_GROWTH_BYTES ? 0 : leastGrowthFor(heap);
 }
+
+/** Returns the growth percentage that leaves a heap enough space for the buffers between two full collections. */
+export const leastGrowthFor = (heap: number): number =>
+  Math.min(MAX_GROWTH, GROWTH_STEP * Math.ceil((100 * LEAST_GROWTH_BYTES) / heap / GROWTH_STEP));
 
 /** Returns the heap size without the young generation, which is collected separately. */
 function heapBytes(): number {

@@ -4,7 +4,7 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
 import type { ProcessMemory } from '../memory-gauge.ts';
-import { growthFor } from './collector.ts';
+import { leastGrowthFor } from './collector.ts';
 
 type Read = (path: string) => string;
 
@@ -113,12 +113,12 @@ let isGrowthLimited = false;
 export function limitHeapGrowth(heapBytes: number): void {
   if (isGrowthLimited || heapBytes < LARGE_HEAP_BYTES) return;
   isGrowthLimited = true;
-  setGrowth(LARGE_HEAP_GROWTH);
+  setGrowth();
 }
 
 /** Sets the growth of heaps between full collections, in percent. 0 leaves it to V8. */
-function setGrowth(percent: number): void {
-  setFlagsFromString(`--heap-growing-percent=${isGrowthLimited ? LARGE_HEAP_GROWTH : percent}`);
+function setGrowth(percent = isGrowthLimited ? LARGE_HEAP_GROWTH : 0): void {
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
 const BURST_PAUSE_MS = 10_000;
@@ -126,14 +126,14 @@ let endOfBurst: NodeJS.Timeout | undefined;
 
 /**
  * Frees the short-lived buffers of a burst of large values. They hardly fill the young generation, but count toward the
- * limit of the old one, so V8 would run a full collection for every few megabytes. During the burst, a small heap may
- * also grow as a member's does.
+ * limit of the old one, so V8 would run a full collection for every few megabytes. During the burst, the heap may
+ * also grow by at least as much as a member's.
  */
 export function collectBuffers(): void {
   collectGarbage('minor');
-  setGrowth(growthFor(getHeapStatistics().used_heap_size));
+  setGrowth(Math.max(LARGE_HEAP_GROWTH, leastGrowthFor(getHeapStatistics().used_heap_size)));
   clearTimeout(endOfBurst);
-  endOfBurst = setTimeout(setGrowth, BURST_PAUSE_MS, 0).unref();
+  endOfBurst = setTimeout(setGrowth, BURST_PAUSE_MS).unref();
 }
 
 /** The memory of this process. Mapped files do not count, because the system can take their pages back. */

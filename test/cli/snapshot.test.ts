@@ -94,7 +94,10 @@ test("the commands that call members take their endpoints from etcdctl's variabl
 
 test('status warns of a file without its SHA-256', async () => {
   await writeFile(join(folder.path, 'copied.db'), (await readFile(backup)).subarray(0, -32));
-  const [whole, copied] = [await keelson('snapshot', 'status', backup), await keelson('snapshot', 'status', 'copied.db')];
+  const [whole, copied] = [
+    await keelson('snapshot', 'status', backup),
+    await keelson('snapshot', 'status', 'copied.db'),
+  ];
   assert.deepEqual([whole.stderr, copied.code, copied.stdout], ['', 0, whole.stdout]);
   assert.match(copied.stderr, /has no SHA-256, so only its structure was verified/);
 });
