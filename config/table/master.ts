@@ -97,7 +97,7 @@ export const MASTER_SETTINGS = settingsSection(
     }),
     'local-snapshot-interval': cluster('backup', {
       type: 'period',
-      help: 'until the cluster has an archive, how often each master saves a snapshot in its directory; 0 disables this',
+      help: 'until the cluster has an encrypted archive, how often each master saves a local snapshot; 0 disables this',
       default: '0',
       modes: ['master'],
     }),
