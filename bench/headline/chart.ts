@@ -36,6 +36,13 @@ export interface Panel {
   readonly bars: readonly { readonly side: string; readonly value: number; readonly text: string }[];
 }
 
+/** Returns a label such as "Hash the store, 10,000 keys (the store's bulk work)". */
+function labelOf({ name, key }: { readonly name: string; readonly key: string }): string {
+  const subject = name.split(': ').reverse().join(', ');
+  const section = SECTIONS[key]?.title.replace(/^(?:The|An?) /, (article) => article.toLowerCase());
+  return `${subject.charAt(0).toUpperCase()}${subject.slice(1)} (${section})`;
+}
+
 /** Returns the chosen rows that were measured, and the weakest of all rows. */
 export function choosePanels({ sections }: Headline): readonly Panel[] {
   const rows = Object.entries(sections).flatMap(([key, { samples }]) => samples.map((sample) => ({ ...sample, key })));
@@ -46,8 +53,7 @@ export function choosePanels({ sections }: Headline): readonly Panel[] {
     if (row !== undefined) labels.set(row, row.name.replace(pattern, label));
   }
   const [weakest] = ranked;
-  if (weakest && !labels.has(weakest))
-    labels.set(weakest, `${SECTIONS[weakest.key]?.title}, ${weakest.name.replace(': ', ', ')}`);
+  if (weakest && !labels.has(weakest)) labels.set(weakest, labelOf(weakest));
   return [...labels].map(([row, label]) => ({
     label,
     note: `${row.unit === '/s' ? 'more' : 'less'} is better${row === weakest ? "; Keelson's weakest result" : ''}`,

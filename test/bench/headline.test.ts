@@ -98,7 +98,7 @@ test('the chart always has the weakest row, with bars in proportion', () => {
   const draw = (sample: Sample): string =>
     drawChart(choosePanels({ ...SETTING, sections: { store: { samples: [RATE, sample], failures: [], seconds: 1 } } }));
   const chart = draw({ ...COST, name: 'a < b' });
-  assert.match(parseXml(chart).text, /The store, a < b: Keelson 20 ms, etcd 5 ms\./);
+  assert.match(parseXml(chart).text, /A < b \(the store\): Keelson 20 ms, etcd 5 ms\./);
   assert.match(chart, /weakest result.*"ours" [^>]*width="220".*"theirs" [^>]*width="55"/s);
   assert.match(draw({ ...COST, ours: [null] }), /width="220".*no recovery/);
 });

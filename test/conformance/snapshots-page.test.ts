@@ -27,7 +27,7 @@ test('the manual restores a local cluster, and moves its data to etcd and back',
   assert.match(await reader.follow(`${PAGE}#Check and inspect`), /^kind: Namespace$/m);
   await reader.follow(`${PAGE}#The cluster of \`keelson up\``);
 
-  await reader.follow(`${PAGE}#From Keelson to etcd`, { replace });
+  await reader.follow(`${PAGE}#From Keelson to etcd`, { replace: { '/var/lib/etcd-new': 'etcd' } });
   await type('keelson down');
   const etcd = machine.host.start(client('ETCD'), ['--data-dir=etcd'], { cwd: machine.home });
   await etcd.waitFor(READY, WAIT.timeoutMs);
