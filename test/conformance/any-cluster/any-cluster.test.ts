@@ -184,7 +184,10 @@ describe('undelete and revert in a recorded kube-apiserver', { skip: KUBE_APISER
             assert.match(await reverted([], { to, namespace }), /Reverted 1 object .* --until /s);
           },
           async () => {
-            await remove('services,configmaps,statefulsets', '--all', '--cascade=foreground');
+            // kubectl can wait forever for an object that a controller creates again at once.
+            await remove('configmap/kube-root-ca.crt', '--wait=false');
+            const others = '--field-selector=metadata.name!=kube-root-ca.crt';
+            await remove('services,configmaps,statefulsets', others, '--cascade=foreground');
             await undeleted('', { namespace, since: to });
           },
         ];
