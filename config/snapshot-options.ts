@@ -19,6 +19,9 @@ export function withEtcdctlVariables(
     const value = environment[`ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`];
     if (value && !all.has(name)) all.set(name, value);
   }
+  const user = all.get('user');
+  const password = environment['ETCDCTL_PASSWORD'];
+  if (user !== undefined && !user.includes(':') && password) all.set('user', `${user}:${password}`);
   return all;
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import { saveSettings, withEtcdctlVariables } from '../../config/snapshot-options.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { EMPTY_USER, encodeUser } from '../../proto/gen/etcd.ts';
 import { checkedStore } from '../../storage/backend/checked.ts';
@@ -90,6 +91,13 @@ test("the commands that call members take their endpoints from etcdctl's variabl
   const env = { ETCDCTL_ENDPOINTS: server.url, ETCDCTL_CACERT: 'nothing.pem' };
   const unread = await run(process.execPath, [KEELSON, 'snapshot', 'save', 'a'], { cwd: folder.path, env });
   assert.match(unread.stderr, /--cacert: cannot read \S+nothing\.pem/);
+});
+
+test("etcdctl's variable for the password completes a user that has none", () => {
+  const userWith = (ETCDCTL_USER: string) =>
+    saveSettings(withEtcdctlVariables(new Map(), { ETCDCTL_USER, ETCDCTL_PASSWORD: 'a:b' })).user;
+  assert.deepEqual(userWith('root'), { username: 'root', password: 'a:b' });
+  assert.deepEqual(userWith('root:own'), { username: 'root', password: 'own' });
 });
 
 test('status warns of a file without its SHA-256', async () => {
